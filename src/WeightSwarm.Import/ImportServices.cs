@@ -90,7 +90,7 @@ public static class ImportServices
             .AddSingleton<CataloguedModelAdder>()
             .AddSingleton<DownloadSpace>()
             .AddSingleton<DownloadScheduler>()
-            .AddSingleton<FollowedHandoverExplainer>()
+            .AddSingleton<NetworkRoom>()
             .AddSingleton<DownloadJobFinder>()
             .AddSingleton<DownloadTakeover>()
             .AddSingleton<DownloadJobStore>()

@@ -9,6 +9,7 @@ using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Downloads.Torrent;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -20,7 +21,7 @@ namespace WeightSwarm.Control.Adding;
 public sealed class AddPreviewHandler(
     ModelAdder adder, AddModelPlanner planner, HubAdder hubs, TorrentAddPlanner torrents, AnywhereAdder anywhere,
     FollowSiteReader sites, FollowStore rules, AddReplyWriter replies, CatalogueService catalogue,
-    DonationLedger ledger) : IControlHandler
+    DonationLedger ledger, NetworkRoom room, SwarmHandle swarm) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -102,6 +103,9 @@ public sealed class AddPreviewHandler(
         var reply = await replies.MapAsync([await PlanDownloadAsync(request, cancellation)], cancellation);
         reply.FreeBytes = (ulong)ledger.GetRecentStatus().Where(status => status.AcceptsSlices)
             .Sum(status => Math.Max(0, status.AvailableBytes));
+        if (request is { FromAnywhere: null, FromTorrent: null }
+            && await swarm.GetSnapshotAsync(cancellation) is { View: { } view } snapshot)
+            reply.FreeBytes = Math.Max(reply.FreeBytes, (ulong)room.GetFreeBytes(view, snapshot.Now));
         return reply;
     }
 

@@ -41,14 +41,8 @@ public static class FollowFormatter
             + $" for {Plural.Format(preview.Copies, "copy", "copies")} of each.")
         + (rule.Once ? "" : " Future releases are published without asking." + FormatReserve(preview));
 
-    private static string FormatReserve(FollowPreview preview)
-    {
-        List<string> parts = [];
-        if (preview.ReservedBudgetBytes > 0) parts.Add($"{ByteSize.Format(preview.ReservedBudgetBytes)} of the budget");
-        if (preview.ReservedSpaceBytes > 0)
-            parts.Add($"{ByteSize.Format(preview.ReservedSpaceBytes)} of this node's donated space");
-        return parts.Count == 0 ? "" : $" Older models leave {string.Join(" and ", parts)} for new releases.";
-    }
+    private static string FormatReserve(FollowPreview preview) => preview.ReservedBudgetBytes == 0 ? ""
+        : $" Older models leave {ByteSize.Format(preview.ReservedBudgetBytes)} of the budget for new releases.";
 
     /// <summary>Returns a repository's state with its reason.</summary>
     public static string FormatState(FollowedModelInfo model) =>

@@ -106,19 +106,11 @@ public sealed class FollowHandler(
             LackingBytes = (ulong)Math.Max(0, bytes * copies - free.Sum(room => Math.Min(bytes, room))),
             PrivateNetwork = view.Policy.IsPrivate,
             ReservedBudgetBytes = (ulong)draft.Plan!.ReservedBudgetBytes,
-            ReservedSpaceBytes = (ulong)draft.Plan.ReservedSpaceBytes,
         };
-        var others = free.Count - 1;
-        if (others < copies && bytes > 0)
-            reply.Notes.Add(
-                $"each copy needs its own node, and there {(others == 1 ? "is" : "are")} " +
-                $"{Plural.Format(others, "other donor")}, so this node keeps every model, and stops when it is full" +
-                (others < 2 ? "" : $"; with --copies {others} it can hand models over"));
         if (draft.Plan[FollowCode.NoRoom].Select(one => one.Bytes).ToList() is [_, ..] large)
             reply.Notes.Add(
-                $"{Plural.Format(large.Count, "more model")}, {ByteSize.Format(large.Sum())}, would be added if this " +
-                $"node had {ByteSize.Format(large.Max())} of donated space for " +
-                (rule.IsOnce ? "downloads" : "older models"));
+                $"{Plural.Format(large.Count, "more model")}, {ByteSize.Format(large.Sum())}, would be added if " +
+                $"there were enough donated space; the largest needs {ByteSize.Format(large.Max())}");
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));

@@ -85,6 +85,8 @@ public sealed record AddModelPlan(
         };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         ModelSizeLimits.Check(scan);
+        var files = scan.Files.Select(file => file with { IsPartial = provenance.PartialFiles.ContainsKey(file.Path) });
+        scan = scan with { Files = [.. files] };
         var name = request.Options.ParseName()
             ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));
         List<string> notes =

@@ -29,21 +29,11 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
 
     /// <summary>
     /// Runs a step that reads the files on another thread. Its duration depends on the model, so it has no limit, but
-    /// it is abandoned once one of the download's disks counts as hung.
+    /// it is abandoned once the download's disk counts as hung.
     /// </summary>
-    /// <exception cref="VolumeNotRespondingException">A disk of the download hangs.</exception>
-    internal Task<T> ReadAsync<T>(Func<T> read, CancellationToken cancellation)
-    {
-        var disks = Provenance.Disks;
-        if (disks.IsEmpty) return Task.Run(read, cancellation);
-        // The calls are nested, so that each disk can abandon the step without making the others count as hung.
-        foreach (var disk in disks.Skip(1))
-        {
-            var inner = read;
-            read = () => disk.Run(inner, Disk.NoLimit);
-        }
-        return disks[0].RunAsync(read, Disk.NoLimit);
-    }
+    /// <exception cref="VolumeNotRespondingException">The disk of the download hangs.</exception>
+    internal Task<T> ReadAsync<T>(Func<T> read, CancellationToken cancellation) =>
+        Provenance.Disk?.RunAsync(read, Disk.NoLimit) ?? Task.Run(read, cancellation);
 
     /// <inheritdoc cref="ReadAsync{T}"/>
     internal Task ReadAsync(Action read, CancellationToken cancellation) => ReadAsync(

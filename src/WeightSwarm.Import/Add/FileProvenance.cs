@@ -25,8 +25,17 @@ internal sealed record FileProvenance
     /// </summary>
     public Guid? Donation { get; private init; }
 
-    /// <summary>The donated disks that the files are on. A step that reads them is abandoned if one hangs.</summary>
-    public ImmutableArray<Disk> Disks { get; private init; } = [];
+    /// <summary>The disk of a download. A step that reads the files is abandoned if it hangs.</summary>
+    public Disk? Disk { get; private init; }
+
+    /// <summary>
+    /// The files of a download that were hashed but not stored in full, with the number of leading bytes that they
+    /// have. Otherwise they are holes, apart from what the inspection reads.
+    /// </summary>
+    public ImmutableDictionary<string, long> PartialFiles { get; init; } = [];
+
+    /// <summary>Whether other nodes must fetch some of the model from its origin.</summary>
+    public bool IsArriving => !PartialFiles.IsEmpty || Donation == Guid.Empty;
 
     /// <summary>
     /// Whether other programs write to the folder, so that its files may be unfinished or may change. Nobody else
@@ -102,6 +111,6 @@ internal sealed record FileProvenance
     public bool IsOldCommit { get; init; }
 
     /// <summary>States the facts that all downloads share. Each downloader adds its own.</summary>
-    public static FileProvenance ForDownload(Guid donation, ImmutableArray<Disk> disks) =>
-        new() { Donation = donation, Disks = disks, IsWrittenByOthers = false, MayBeAttached = false };
+    public static FileProvenance ForDownload(Guid donation, Disk disk) =>
+        new() { Donation = donation, Disk = disk, IsWrittenByOthers = false, MayBeAttached = false };
 }

@@ -1,6 +1,7 @@
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -10,7 +11,8 @@ namespace WeightSwarm.Import.Add;
 /// Keeps the daemon from publishing its own secrets, or files that the requesting user cannot read. The check applies
 /// to the scanned inodes, and hashing rejects any other inode, so replacing a link afterwards cannot bypass it.
 /// </summary>
-public sealed class FilePublishPermissionCheck(StateFolder state, NodeStore store, LiveSettings settings)
+public sealed class FilePublishPermissionCheck(
+    StateFolder state, NodeStore store, DonationLedger ledger, LiveSettings settings)
 {
     /// <summary>
     /// Throws if a scanned file is one of the daemon's secrets or cannot be read by the requesting user.
@@ -21,6 +23,7 @@ public sealed class FilePublishPermissionCheck(StateFolder state, NodeStore stor
     {
         var stateFolder = ModelLocation.Resolve(state.FolderPath);
         var donations = store.Donations.List().Select(donation => donation.Path).ToList();
+        if (caller is null) donations.Add(ledger.StateDownloads.Donation.Path);
         // Compare by inode, to catch hard links and bind mounts.
         var secrets = Directory.EnumerateFiles(stateFolder)
             .Concat([settings.AtStartup.Input.File, settings.AtStartup.Input.SharedFile])

@@ -229,7 +229,7 @@ public sealed class ModelAdder(
         PendingModelAdd add, FolderScanResult scan, AddModelProgress progress, CancellationToken cancellation)
     {
         progress.Start(AddPhase.Hashing);
-        return new ModelHasher { UsesDiskTimeouts = !add.Provenance.Disks.IsEmpty }.HashAsync(
+        return new ModelHasher { UsesDiskTimeouts = add.Provenance.Disk is not null }.HashAsync(
             scan, add.TorrentName, progress, hashCache: store.ImportHashes, cancellation: cancellation);
     }
 }

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
@@ -11,8 +10,7 @@ namespace WeightSwarm.Import.Add;
 
 /// <summary>Stores a hashed model's metadata, and hands its files to the replica loop for seeding.</summary>
 public sealed class ModelSeeder(
-    NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents, DonationLedger ledger,
-    IReplicaOperations operations)
+    NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents, IReplicaOperations operations)
 {
     /// <summary>Seeds the files as a replica of the catalogue entry that they match.</summary>
     /// <exception cref="CommandException">No reachable node has the entry's .torrent.</exception>
@@ -43,13 +41,20 @@ public sealed class ModelSeeder(
 
     private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model, CancellationToken cancellation)
     {
-        // A rule that finds files which are already stored here must not make them eligible for a handover.
-        var (id, isFollowed) = (content.Entry.ModelId, add.IsUnattended);
-        if (!isFollowed || store.Models.ListFolders(id).Count == 0) ledger.Intake.SetFollowed(id, isFollowed);
-        return add.Provenance.Donation is { } donation
-            ? operations.ImportAsync(content, donation, add.Scan.Root, cancellation)
-            : replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);
+        if (add.Provenance.Donation is not { } donation)
+            return replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);
+        var slices = SliceSet.All(content.Entry.Slices).Except(ListUnstoredSlices(content, add.Provenance));
+        // A download in the state folder has only small files.
+        return slices.IsEmpty || donation == Guid.Empty ? Task.CompletedTask
+            : operations.ImportAsync(content, donation, add.Scan.Root, slices, cancellation);
     }
+
+    private static SliceSet ListUnstoredSlices(ModelContent content, FileProvenance provenance) => SliceSet.Create(
+        from file in content.Metainfo.Files
+        where provenance.PartialFiles.ContainsKey(file.Path)
+        let stored = (int)(provenance.PartialFiles[file.Path] / content.Metainfo.PieceLength)
+        from slice in content.Entry.GetSlices(file.FirstPiece + stored, file.Pieces - stored)
+        select slice);
 
     private void StoreMetadata(HashedModel model)
     {

@@ -23,6 +23,9 @@ public sealed class NewModelPublisher(
         CancellationToken cancellation)
     {
         var force = add.Options.Force;
+        if (add.Provenance.IsArriving && key is null)
+            throw new CommandException(
+                ErrorCode.NoCurator, $"this node may now only propose {add.Name}, and must hold all of it for that");
         WeightFileValidator.ThrowIfBroken(inspection, add.AcceptsBrokenFiles);
         // Nobody would read a note about missing files, and publishing is permanent.
         if (add.IsUnattended) WeightFileValidator.ThrowIfIncomplete(inspection);
@@ -67,6 +70,7 @@ public sealed class NewModelPublisher(
             OllamaLayers = provenance.OllamaLayers,
             Copies = add.Options.Copies,
             Origin = request.Origin,
+            IsArriving = provenance.IsArriving,
             SharedFiles = await matcher.FindSharedFilesAsync(add, model.Manifest, cancellation),
             Tags = await request.ReadAsync(() => ReadTags(model, inspection.WeightMetadata.Architecture), cancellation),
             ProofHash = proof.Hash,

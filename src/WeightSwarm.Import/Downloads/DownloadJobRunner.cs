@@ -25,6 +25,19 @@ public sealed partial class DownloadJobRunner(
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
     internal async Task<AddModelResult> RunAsync(DownloadJob job, CancellationToken cancellation)
     {
+        space.UnreservedBytes[job] = job.Stored.Bytes;
+        try
+        {
+            return await RunWhileUnpausedAsync(job, cancellation);
+        }
+        finally
+        {
+            space.UnreservedBytes.TryRemove(job, out _);
+        }
+    }
+
+    private async Task<AddModelResult> RunWhileUnpausedAsync(DownloadJob job, CancellationToken cancellation)
+    {
         while (true)
         {
             if (gate.Fetches.Reasons is [var reason, ..])
@@ -40,10 +53,6 @@ public sealed partial class DownloadJobRunner(
                 when (unpaused.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
                 // The next iteration waits for the pause to end, and uses the current server.
-            }
-            finally
-            {
-                space.Incoming.TryRemove(job, out _);
             }
         }
     }
@@ -95,8 +104,10 @@ public sealed partial class DownloadJobRunner(
             var result = await AddAsync(downloader, attempt, request, cancellation);
             if (ExcludedFileMessages.FindSecretsWarning(result.Notes) is { } warning)
                 LogSecrets(result.Commit.ShortName, warning);
-            foreach (var reservation in attempt.Reservations) reservation.Complete();
-            await cleaner.CleanUpAsync(job.Stored, result.Commit.ModelId);
+            attempt.Reservation?.Complete();
+            // Only then is some of the reserved space free again.
+            if (request.Provenance.IsArriving) await cleaner.DiscardAsync(job.Stored);
+            else cleaner.DeleteFolders(job.Stored);
             history.Changed.Set();
             return result;
         }
@@ -111,8 +122,7 @@ public sealed partial class DownloadJobRunner(
             throw new CommandException(e, $"{e.Message}; {kept}");
         }
         catch (IOException e) when (Disk.Classify(e) is DiskError.Full or DiskError.NotResponding
-            || space.IsUnwritable(job.Stored.Donation)
-            || attempt.Reservations.Any(reservation => space.IsUnwritable(reservation.Donation)))
+            || space.IsUnwritable(job.Stored.Donation))
         {
             job.Progress.Wait(JobWaitKind.Disk, e.Message);
             if (e is NoSpaceForFileException { Path.Length: > 0 } full)

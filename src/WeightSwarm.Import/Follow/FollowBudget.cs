@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -24,7 +23,10 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
         .Sum(charge => charge.Value));
 
     /// <summary>The part of the rule's budget that older models leave for new publications.</summary>
-    public long ReservedBytes => _rule.AwaitsPublications ? IntakeSpace.GetShare(_rule.BudgetBytes) : 0;
+    public long ReservedBytes => _rule.AwaitsPublications ? GetReserve(_rule.BudgetBytes) : 0;
+
+    /// <summary>Returns the part of a budget that is kept for new publications: a quarter.</summary>
+    public static long GetReserve(long budgetBytes) => budgetBytes / 4;
 
     /// <summary>Charges the download of a repository's commit, which has the given total size.</summary>
     public static FollowedRepository Charge(FollowedRepository repository, long bytes, FollowContext context)

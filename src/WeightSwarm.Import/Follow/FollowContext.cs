@@ -64,8 +64,8 @@ public sealed class FollowContext(
 
     internal long LargestDownloadBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The donated space that older models leave for new publications.</summary>
-    internal long ReservedSpaceBytes { get; init; }
+    /// <summary>The size of the largest model for which the network's nodes have room together.</summary>
+    internal long NetworkFreeBytes { get; init; }
 
     internal ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
 

@@ -13,7 +13,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Starts the download jobs that the follow rules want, and stops those that they no longer want.</summary>
 public sealed class FollowDownloads(
     FollowStore store, FollowPlanner planner, DownloadJobManager jobs, NetworkMembershipService network,
-    DownloadSpace space, DownloadCleaner cleaner, WorkPauseGate gate, Clock clock)
+    DownloadCleaner cleaner, WorkPauseGate gate, Clock clock)
 {
     // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
     internal const int MaxBackfills = 4;
@@ -45,13 +45,6 @@ public sealed class FollowDownloads(
             : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewPublications;
         // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
         return running.Count(job => !job.Progress.NeedsOwner) < max && running.Count < 2 * max;
-    }
-
-    /// <summary>Keeps space free for downloads for as long as a rule is in force.</summary>
-    internal void UpdateHeadroom()
-    {
-        var active = store.All.Where(follower => follower.Plan is null or { IsSuspended: false }).ToList();
-        space.KeepHeadroom(active.Count > 0, active.Exists(follower => !follower.Rule.IsOnce), clock.Now.MonotonicMs);
     }
 
     internal void SignalAfter(Task task) => _ = task.ContinueWith(_ => Changed.Set(), TaskScheduler.Default);
@@ -92,7 +85,6 @@ public sealed class FollowDownloads(
         foreach (var round in store.All.Where(one => one.Rule.IsOnce && !one.Plan![FollowStatus.Queued].Any()))
             if (round == reported || !round.Plan![FollowCode.Failed].Any())
                 store.Remove(round);
-        UpdateHeadroom();
     }
 
     /// <summary>Lists the running or stalled jobs that no rule wants any more, going by the latest plans.</summary>

@@ -53,7 +53,6 @@ internal sealed class FollowLoop(
         // Before planning, so that the plans include the results of every worker that may be started again.
         await RemoveFinishedWorkersAsync();
         var followers = store.All;
-        downloads.UpdateHeadroom();
         var isCatchingUp = await IsCatchingUpAsync(stopping);
         if (followers.Count == 0 && !await downloads.HasJobsAsync(stopping)) return;
 

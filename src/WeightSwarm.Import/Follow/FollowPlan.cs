@@ -68,9 +68,6 @@ public sealed class FollowPlan
     /// <summary>The part of the budget that older models leave for new publications.</summary>
     public long ReservedBudgetBytes => Budget.ReservedBytes;
 
-    /// <summary>The donated space on this node that older models leave for new publications.</summary>
-    public long ReservedSpaceBytes => _rule.IsOnce ? 0 : _context.ReservedSpaceBytes;
-
     internal FollowBudget Budget { get; }
 
     /// <summary>One for each repository, ordered by <see cref="FollowOrder.GetRank"/>.</summary>
@@ -302,13 +299,13 @@ public sealed class FollowPlan
         if (_context.GetJobs(repository)
             .Any(job => job.IsStalled || job.Stored is HubDownloadJob { Outcome: JobOutcome.Failed }))
             return null;
-        var room = Math.Max(0, _context.LargestDownloadBytes - (repository.IsNew ? 0 : ReservedSpaceBytes));
-        if (repository.NewBytes <= room) return null;
-        var purpose = repository.NewBytes > _context.LargestDownloadBytes ? "a download"
-            : repository.IsDependency ? "a dependency" : "an older model";
-        return new(
+        // Other nodes can fetch neither from a site nor with this node's token.
+        var needsOneNode = repository.Listed.IsOnSite || repository.Listed.IsGated;
+        var room = Math.Max(_context.LargestDownloadBytes, needsOneNode ? 0 : _context.NetworkFreeBytes);
+        return repository.NewBytes <= room ? null : new(
             FollowCode.NoRoom,
-            $"larger than the {ByteSize.Format(room)} of donated space that this node can use for {purpose}");
+            $"larger than the {ByteSize.Format(room)} of donated space that is free " +
+            (needsOneNode ? "in one folder on this node" : "in the network"));
     }
 
     /// <summary>Applies the owner's and the founder's restrictions.</summary>

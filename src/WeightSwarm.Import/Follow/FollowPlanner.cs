@@ -1,12 +1,12 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 
@@ -15,7 +15,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Reads the catalogue and the download jobs, and plans each rule from them.</summary>
 public sealed class FollowPlanner(
     SwarmHandle swarm, NetworkMembershipService network, DownloadJobManager jobs, DownloadSpace space,
-    LostModelTracker lost, Clock clock)
+    NetworkRoom room, LostModelTracker lost, Clock clock)
 {
     /// <summary>Held while planning and acting on the plan, so that a budget cannot be spent twice.</summary>
     internal AsyncLock Lock { get; } = new();
@@ -61,9 +61,9 @@ public sealed class FollowPlanner(
             CuratorBytes = curator is not { BudgetBytes: > 0 } ? long.MaxValue
                 : curator.BudgetBytes - (snapshot.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0)
                     - all.Where(job => !job.IsFinished).Sum(job => job.Stored.Bytes),
-            CuratorReservedBytes = IntakeSpace.GetShare(curator?.BudgetBytes ?? 0),
-            LargestDownloadBytes = space.GetLargestDownloadBytes(),
-            ReservedSpaceBytes = space.GetPublicationBytes(),
+            CuratorReservedBytes = FollowBudget.GetReserve(curator?.BudgetBytes ?? 0),
+            LargestDownloadBytes = space.LargestDownloadBytes,
+            NetworkFreeBytes = room.GetFreeBytes(view, snapshot.Now),
             Timings = swarm.Timings,
             Declines = snapshot.Declines,
             HasSources = model => ModelSourceFinder.GetSlicesWithoutSource(snapshot, model).IsEmpty,

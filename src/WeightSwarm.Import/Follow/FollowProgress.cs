@@ -60,6 +60,7 @@ internal static class FollowProgress
             ErrorCode.Rejected => new(FollowCode.Rejected, reason),
             ErrorCode.NoSeeder or ErrorCode.SeederLeft or ErrorCode.NotOnSite
                 when repository.Failures < MaxSeederWaits => new(FollowCode.NoSeeder, reason, retryMs),
+            ErrorCode.NoRoom => new(FollowCode.NoRoom, reason, retryMs),
             ErrorCode.IncompleteUpload => new(FollowCode.Incomplete, reason),
             _ when error.ExitCode == ExitCode.Usage || error.Code is ErrorCode.BrokenWeights or ErrorCode.NoSuchFile =>
                 new(FollowCode.Unsuitable, reason),

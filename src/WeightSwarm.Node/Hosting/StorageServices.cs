@@ -58,6 +58,7 @@ internal static class StorageServices
         .AddSingleton<UserFileChangeTracker>()
         .AddSingleton<InPlaceModelSeeder>()
         .AddSingleton<DownloadedModelImporter>()
+        .AddSingleton<ReplacedTrashCleaner>()
         .AddSingleton<DonatedVolumeMonitor>()
         .AddSingleton<DiskErrorHandler>()
         .AddSingleton<SliceRepair>()

@@ -14,6 +14,9 @@ internal sealed class FriendsNetwork : IAsyncDisposable
     public NatInternet Internet { get; } = new();
     public Swarm Swarm { get; } = new();
 
+    /// <summary>Further options for <c>network create</c>.</summary>
+    public string[] Rules { get; init; } = [];
+
     /// <summary>The folder with the model's original files.</summary>
     public string Original => Swarm.At("original");
 
@@ -23,7 +26,7 @@ internal sealed class FriendsNetwork : IAsyncDisposable
     public async Task StartAsync(params DaemonStart[] sites)
     {
         foreach (var site in sites) await Swarm.AddNodesAsync(1, site);
-        await this[0].AskAsync("network", "create", "friends", "--copies", "2", "--pace", "drill");
+        await this[0].AskAsync(["network", "create", "friends", "--copies", "2", "--pace", "drill", .. Rules]);
         await Swarm.JoinAsync(Swarm.Nodes.Skip(1));
     }
 

@@ -39,7 +39,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(AddTorrentTests), typeof(HeadlessNodeTests), typeof(FollowRuleTests), typeof(VanishedModelTests),
         typeof(FollowOutcomeTests), typeof(FaultyDiskTests), typeof(CommitRemedyTests), typeof(BandwidthLimiterTests),
         typeof(StrangerTests), typeof(MirrorTests), typeof(CrashTests), typeof(ScenarioTests),
-        typeof(FollowIntakeTests), typeof(ControlPanelTests), typeof(HubMisbehaviourTests),
+        typeof(FollowSpaceTests), typeof(ControlPanelTests), typeof(HubMisbehaviourTests),
         typeof(FriendsBehindNatTests), typeof(VisitorTests), typeof(OrdinaryCacheTests), typeof(KnownProofTests),
     ];
 

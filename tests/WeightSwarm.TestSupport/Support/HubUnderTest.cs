@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -59,10 +60,13 @@ internal sealed class HubUnderTest : IAsyncDisposable
     private readonly ConcurrentDictionary<string, HubRepository> _models = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(string Name, string Commit), HubRepository> _commits = new();
 
-    private HubUnderTest()
+    private HubUnderTest(Socket? listener)
     {
         var builder = WebApplication.CreateSlimBuilder();
-        builder.WebHost.UseKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.UseKestrel(
+            kestrel => kestrel.Listen(listener?.LocalEndPoint ?? new IPEndPoint(IPAddress.Loopback, 0)));
+        if (listener is not null)
+            builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => listener);
         builder.Logging.ClearProviders();
         _app = builder.Build();
         _app.Run(HandleAsync);
@@ -95,9 +99,12 @@ internal sealed class HubUnderTest : IAsyncDisposable
     /// <summary>The token that unlocks gated models.</summary>
     public string Token { get; set; } = "hf_open";
 
-    public static async Task<HubUnderTest> StartAsync(params HubRepository[] models)
+    public static Task<HubUnderTest> StartAsync(params HubRepository[] models) => StartAsync(listener: null, models);
+
+    /// <summary>Starts the hub on a bound socket, which may be in another network namespace.</summary>
+    public static async Task<HubUnderTest> StartAsync(Socket? listener, IEnumerable<HubRepository> models)
     {
-        var hub = new HubUnderTest();
+        var hub = new HubUnderTest(listener);
         foreach (var model in models) hub.Add(model);
         await hub._app.StartAsync();
         return hub;

@@ -25,7 +25,8 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);
 
-    private static int ComputePiecesPerSlice(int pieces, long pieceLength, long sliceBytes)
+    /// <summary>Returns <see cref="PiecesPerSlice"/> for a torrent with at least one piece.</summary>
+    public static int ComputePiecesPerSlice(int pieces, long pieceLength, long sliceBytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(sliceBytes, 1);
         var wanted = Math.Max(1, sliceBytes / pieceLength);

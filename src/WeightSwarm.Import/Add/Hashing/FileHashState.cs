@@ -76,13 +76,15 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
 
     /// <summary>
     /// Loads cached hashes, so the file need not be read. False if they cover another number of pieces, or do not
-    /// confirm all recorded checksums.
+    /// confirm all recorded checksums of a file that can be read again.
     /// </summary>
     public bool TryRestore(CachedFileHashes saved)
     {
         var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;
         if (saved.PiecesV1.Length != v1.Length || saved.Layer.Length != layer) return false;
-        if (!ChecksumVerifier.ListUnconfirmed(file, saved.Sha256).IsEmpty) return false;
+        var unconfirmed = ChecksumVerifier.ListUnconfirmed(file, saved.Sha256);
+        if (!unconfirmed.IsEmpty && !file.IsPartial) return false;
+        Mismatches = unconfirmed;
         saved.PiecesV1.CopyTo(v1);
         (Sha256, _root, _layer, IsRead) = (saved.Sha256, saved.Root, saved.Layer, true);
         return true;

@@ -78,6 +78,9 @@ internal sealed class ModelHashPipeline
     /// </summary>
     public Action<long, int>? WaitForBytes { get; init; }
 
+    /// <inheritdoc cref="GrowingFile.ReadUnstored"/>
+    public ByteSource? ReadUnstored { get; init; }
+
     /// <summary>SHA-1 of every piece.</summary>
     public ReadOnlyMemory<byte> PiecesV1 => _piecesV1;
 
@@ -113,7 +116,8 @@ internal sealed class ModelHashPipeline
 
     private bool TryRestore(FileHashState file)
     {
-        if (_journal?.Find(file.File) is not { } saved || !file.TryRestore(saved)) return false;
+        if (_journal?.Find(file.File) is not { } saved || !file.TryRestore(saved))
+            return file.File.IsPartial ? throw CreateChangedError(file, "has changed since its download") : false;
         _doneBytes = ReusedBytes += file.File.Bytes;
         return true;
     }
@@ -231,6 +235,8 @@ internal sealed class ModelHashPipeline
         file.Start(handle);
         if (HasChanged(file, FileChangeStamp.Read(handle)))
             throw CreateChangedError(file, "changed after the folder was scanned");
+        // Reading ahead in a hole would fill the page cache with zeros.
+        if (ReadUnstored is not null) return;
         if (_diskReadsAhead) LinuxFileSyscalls.AdviseSequential(handle);
         else LinuxFileSyscalls.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
     }
@@ -243,7 +249,7 @@ internal sealed class ModelHashPipeline
         var offset = file.NextPiece * _pieceLength;
         piece?.Reset(file, file.NextPiece, length);
         // Let the disk read ahead while this thread hashes.
-        if (!_diskReadsAhead)
+        if (!_diskReadsAhead && ReadUnstored is null)
             LinuxFileSyscalls.ReadAhead(file.Handle!, offset + Math.Max(ReadAheadBytes, _pieceLength), length);
         for (var done = 0; done < length;)
         {
@@ -251,7 +257,8 @@ internal sealed class ModelHashPipeline
             var target = piece is null ? block.AsSpan(0, wanted) : piece.Memory.AsSpan(done, wanted);
             for (var filled = 0; filled < wanted;)
             {
-                var read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
+                var read = ReadUnstored?.Invoke(target[filled..], offset + done + filled) ?? 0;
+                if (read == 0) read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
                 if (read == 0) throw CreateChangedError(file, "changed while it was being read (it became shorter)");
                 filled += read;
             }

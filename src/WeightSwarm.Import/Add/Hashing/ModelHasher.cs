@@ -75,6 +75,7 @@ internal sealed class ModelHasher
             // The pipeline has its own threads, which may block.
             WaitForBytes = growing is null
                 ? null : (offset, bytes) => growing.WaitForBytes(offset, bytes).GetAwaiter().GetResult(),
+            ReadUnstored = growing?.ReadUnstored,
         };
         try
         {

@@ -3,6 +3,9 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Add.Scanning;
 
+/// <summary>Copies bytes at a file offset to the start of a buffer, and returns their number.</summary>
+internal delegate int ByteSource(Span<byte> buffer, long offset);
+
 /// <summary>
 /// A read-only view of a file, a range of a file, or the concatenated parts of a split file. Only one part is open at a
 /// time, because there may be hundreds. Sub-range views share that handle, and only the view that opened the files
@@ -16,7 +19,7 @@ internal sealed class FileRangeReader : IDisposable
     private FileRangeReader(IEnumerable<FileSegment> segments, CachedFileHandle open) =>
         (_segments, _open) = ([.. segments], open);
 
-    private readonly record struct FileSegment(string Path, long Offset, long Bytes, ReadOnlyMemory<byte>? Data = null);
+    private readonly record struct FileSegment(string Path, long Offset, long Bytes, ByteSource? Source = null);
 
     public long Length => _segments.Sum(segment => segment.Bytes);
 
@@ -32,8 +35,15 @@ internal sealed class FileRangeReader : IDisposable
     }
 
     /// <summary>Returns a view of a file that was downloaded into memory.</summary>
-    public static FileRangeReader FromMemory(ReadOnlyMemory<byte> data) =>
-        new([new FileSegment("", 0, data.Length, data)], new CachedFileHandle());
+    public static FileRangeReader FromMemory(ReadOnlyMemory<byte> data) => FromSource(data.Length, (buffer, offset) =>
+    {
+        data.Span.Slice((int)offset, buffer.Length).CopyTo(buffer);
+        return buffer.Length;
+    });
+
+    /// <summary>Returns a view of a file of a size in bytes. The source is never read past the end.</summary>
+    public static FileRangeReader FromSource(long bytes, ByteSource source) =>
+        new([new FileSegment("", 0, bytes, source)], new CachedFileHandle());
 
     /// <summary>Returns a view of a range, truncated at the end of the data.</summary>
     public FileRangeReader Slice(long offset, long bytes)
@@ -58,10 +68,8 @@ internal sealed class FileRangeReader : IDisposable
             if (offset < segment.Bytes)
             {
                 var count = (int)Math.Min(buffer.Length, segment.Bytes - offset);
-                if (segment.Data is not { } data)
-                    return RandomAccess.Read(_open.SwitchTo(segment.Path), buffer[..count], segment.Offset + offset);
-                data.Span.Slice((int)(segment.Offset + offset), count).CopyTo(buffer);
-                return count;
+                return segment.Source?.Invoke(buffer[..count], segment.Offset + offset)
+                    ?? RandomAccess.Read(_open.SwitchTo(segment.Path), buffer[..count], segment.Offset + offset);
             }
             offset -= segment.Bytes;
         }

@@ -17,6 +17,9 @@ public sealed record ScannedFile(string Path, string FullPath, FileChangeStamp S
     /// <summary>Whether the file is known to be in the publisher's commit.</summary>
     internal bool IsFromPublisher { get; init; }
 
+    /// <summary>Whether the file has holes, so that only the hashes saved during its download are true.</summary>
+    internal bool IsPartial { get; init; }
+
     /// <summary>The checksums to verify while the file is hashed.</summary>
     internal ImmutableArray<FileChecksum> Checksums { get; init; } = [];
 

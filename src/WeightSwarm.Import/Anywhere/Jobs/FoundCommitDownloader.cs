@@ -46,7 +46,7 @@ internal sealed class FoundCommitDownloader(
             Download = DownloadOnceAsync,
             OnWaiting = paths =>
             {
-                attempt.Space.CheckDonation(job, stored.Donation);
+                attempt.Space.CheckDonation(job);
                 target.ReportWaiting(paths.First());
             },
         };

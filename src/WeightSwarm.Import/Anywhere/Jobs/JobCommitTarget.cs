@@ -65,7 +65,7 @@ internal sealed class JobCommitTarget(DownloadAttempt attempt, FoundCommitSource
         attempt.Job.Progress.Set(phase, progress.Bytes, progress.TotalBytes);
         if (progress.Phase == CommitPhase.Waiting) ReportWaiting(progress.File);
         else if (progress.BytesPerSecond > 0) source.HasWaitedForHolder = false;
-        if (progress.Phase == CommitPhase.Fetching && attempt.Reservations is [var reservation])
+        if (progress.Phase == CommitPhase.Fetching && attempt.Reservation is { } reservation)
             reservation.ReportWritten(reservation.Bytes - (_expectedBytes - progress.Bytes));
     }
 

@@ -52,6 +52,6 @@ internal sealed class StoredFileReuser(DownloadAttempt attempt, JobCommitTarget 
         var path = Path.Combine(target.Folder, file.Path);
         DiskFiles.CreateFolder(Path.GetDirectoryName(path)!);
         ScratchFiles.Move(scratch, path);
-        attempt.Reservations.Single().AddWritten(copied);
+        attempt.Reservation!.AddWritten(copied);
     }
 }

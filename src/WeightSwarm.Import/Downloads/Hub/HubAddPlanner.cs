@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Downloads.Hub;
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 public sealed class HubAddPlanner(
     HubClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
-    HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, HistoryRequests history,
+    HubCommitAttacher attacher, NetworkRoom room, LicenceInheritance licences, HistoryRequests history,
     WeightBranchFinder branches, SwarmHandle swarm, NodeStore store, Clock clock)
 {
     private const int MaxNamedFiles = 20;
@@ -114,9 +114,8 @@ public sealed class HubAddPlanner(
         var leftOut = isModelHead
             ? await branches.DescribeAsync(model, access, request.Options.Trigger, cancellation) : "";
         if (leftOut.Length > 0) plan = plan with { Notes = plan.Notes.Add(leftOut), BranchNote = leftOut };
-        // A rule's download may take over the space of the one that it replaces.
-        if (plan.Download is { Job.IsFollowed: false } download) space.Choose(download);
-        if (isPreview) return plan;
+        var placement = plan.Download is { } download ? await room.CheckAsync(plan, download, cancellation) : [];
+        if (isPreview) return plan with { Notes = plan.Notes.AddRange(placement) };
         plan = await matcher.RecordAsync(plan, cancellation);
         history.Record(plan);
         return plan;

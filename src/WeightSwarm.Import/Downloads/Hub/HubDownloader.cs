@@ -17,7 +17,7 @@ namespace WeightSwarm.Import.Downloads.Hub;
 /// <summary>Downloads a job's model from Hugging Face or a mirror.</summary>
 internal sealed class HubDownloader(
     DaemonOptions options, NodeStore store, OriginRegistry origins, BandwidthLimiter bandwidth, TrafficMeter traffic,
-    LocalHubFiles localFiles, Clock clock) : IDownloader
+    LocalHubFiles localFiles, NetworkRoom room, Clock clock) : IDownloader
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
 
@@ -38,27 +38,26 @@ internal sealed class HubDownloader(
         var filesUrl = access.Server.GetFilesUrl(model.Name, model.Commit);
         var moved = DiskFiles.FolderExists(folder.Files)
             ? null : attempt.Space.FindMovedFolder(stored.Donation, stored.ParseName().GetTorrentName(stored.Revision));
+        ImmutableDictionary<string, long> partial = [];
         if (moved is null)
         {
             if (!DiskFiles.FolderExists(folder.Files)) folder.Prepare(model);
-            attempt.Space.DeleteStrayLinks(stored, folder);
+            folder.DeleteLinks();
             await SaveProofAsync(attempt, access, model, cancellation);
-            await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
+            partial = await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
         }
         return new AddModelRequest(moved ?? folder.Files, stored.GetOptions())
         {
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
-            Provenance = DescribeFiles(attempt, access, model, isMoved: moved is not null),
+            Provenance = DescribeFiles(attempt, access, model) with { PartialFiles = partial },
         };
     }
 
-    private FileProvenance DescribeFiles(DownloadAttempt attempt, HubConnection access, HubModel model, bool isMoved)
+    private FileProvenance DescribeFiles(DownloadAttempt attempt, HubConnection access, HubModel model)
     {
         var isWholeCommit = attempt.Job.Stored.Revision == model.Commit;
         return attempt.CreateProvenance() with
         {
-            // The only links are this node's own, to files in its other donated folders.
-            FollowsAllLinks = !isMoved,
             Publisher = new(model.Files.Select(file => new PublisherFile(file.Path, model.Commit, GetChecksum(file)))),
             MatchesPublisher = model.Files.All(file => file.Sha256.Length > 0 || file.GitId.Length > 0),
             WasReviewed = true,
@@ -134,7 +133,8 @@ internal sealed class HubDownloader(
     private bool IsAllowedOrigin(string filesUrl) =>
         OriginUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
 
-    private async Task FetchFilesAsync(
+    /// <summary>Returns the <see cref="FileProvenance.PartialFiles"/>.</summary>
+    private async Task<ImmutableDictionary<string, long>> FetchFilesAsync(
         DownloadAttempt attempt, HubConnection access, HubModel model, string filesUrl,
         CancellationToken cancellation)
     {
@@ -161,8 +161,10 @@ internal sealed class HubDownloader(
             WaitToSave = ended =>
                 Task.Delay(TimeSpan.FromMilliseconds(origins.Timings.DownloadSaveMs), clock.Time, ended),
         };
-        await download.PrepareAsync(cancellation);
+        await download.PrepareAsync(
+            () => room.FindObstacleAsync(job.Stored, model, access, cancellation), cancellation);
         using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(cancellation);
         GetSource(job).IsTokenRejected = files.IsTokenRejected;
+        return download.ListPartialFiles();
     }
 }

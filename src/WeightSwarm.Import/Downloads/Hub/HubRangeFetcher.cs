@@ -17,6 +17,9 @@ internal sealed class HubRangeFetcher(
     DownloadAttempt attempt, HubConnection access, OriginFileUrls files, OriginThrottle server,
     HttpRangeDownloader source, Func<TimingProfile> timings, Clock clock)
 {
+    /// <summary>The reason why such a hub's models cannot be fetched in parts, as a clause.</summary>
+    public const string IgnoresRanges = "its hub does not serve byte ranges";
+
     // Even the hub's own rejection may be transient; this many in a row are treated as final.
     private const int MaxRejections = 4;
 

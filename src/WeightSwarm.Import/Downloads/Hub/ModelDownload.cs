@@ -18,12 +18,14 @@ namespace WeightSwarm.Import.Downloads.Hub;
 /// <item>One hashes each file just behind them, while its bytes are still in the page cache.</item>
 /// <item>One saves the progress now and then. Flushing after each range would make a hard disk seek.</item>
 /// </list>
+/// If the model does not fit, the ranges that are not kept reach the hashing through a <see cref="RangeWindow"/>.
 /// </summary>
 internal sealed class ModelDownload(
     HubModel model, DownloadAttempt attempt, HubDownloadSource source, HubRangeFetcher fetcher,
     LocalRepositoryFiles local, DownloadVerifier verifier)
 {
     private const int MaxHashFailures = 2;
+    private const long RangeBytes = DownloadedRangeLog.RangeBytes;
 
     private readonly WrittenRanges _written = new(model, attempt.Folder);
     private readonly Channel<(FileTransfer Transfer, int Range)> _missing =
@@ -31,7 +33,10 @@ internal sealed class ModelDownload(
 
     private readonly Queue<FileTransfer> _unverified = new();
     private readonly ConcurrentDictionary<int, CommandException> _rejected = new();
-    private Dictionary<string, SpaceReservation> _reservations = [];
+    private readonly RangeWindow _window = new();
+    private readonly HashSet<int> _partial = [];
+    private Dictionary<string, long>? _keptBytes;
+    private long _inspectedBytes;
 
     /// <summary>Waits until the progress is to be saved again.</summary>
     public required Func<CancellationToken, Task> WaitToSave { get; init; }
@@ -41,14 +46,15 @@ internal sealed class ModelDownload(
     /// <summary>
     /// Waits for space, checks what is already downloaded, and creates the other files.
     /// A file that another model in the donated folder has is linked instead of downloaded.
+    /// <paramref name="findObstacle"/> says why this node must hold all of the model, or returns null.
     /// </summary>
-    public async Task PrepareAsync(CancellationToken cancellation)
+    public async Task PrepareAsync(Func<Task<string?>> findObstacle, CancellationToken cancellation)
     {
         var held = attempt.Space.GetHeldFiles(Job.Stored.Donation);
         foreach (var file in model.Files)
             if (held[file.Sha256].FirstOrDefault() is { } same)
                 DiskFiles.TryHardLink(same, Path.Combine(attempt.Folder.Files, file.Path), file.Bytes);
-        _reservations = await attempt.ReserveAsync(model.Files, cancellation);
+        _keptBytes = await attempt.ReserveAsync(model.Files, cancellation, findObstacle);
         Job.Progress.Set(AddPhase.Downloading, 0, model.Bytes);
         for (var file = 0; file < model.Files.Length; file++) StartFile(file, hashFailures: 0);
     }
@@ -71,6 +77,10 @@ internal sealed class ModelDownload(
         if (!_rejected.IsEmpty) throw _rejected.MinBy(file => file.Key).Value;
     }
 
+    /// <summary>After <see cref="RunAsync"/>, returns the <see cref="FileProvenance.PartialFiles"/>.</summary>
+    public ImmutableDictionary<string, long> ListPartialFiles() =>
+        _partial.ToImmutableDictionary(file => model.Files[file].Path, _written.CountLeadingBytes);
+
     /// <summary>Creates the file at its full length, and queues its missing ranges and its verification.</summary>
     private void StartFile(int file, int hashFailures)
     {
@@ -86,12 +96,23 @@ internal sealed class ModelDownload(
         var isShared = DiskFiles.ReadMetadata(path) is { Links: > 1 };
         var missing = Enumerable.Range(0, isShared ? 0 : DownloadedRangeLog.CountRanges(bytes))
             .Where(range => _written.GetMissing(file, range).Length > 0).ToList();
+        var unstored = missing.FindAll(range => _written.GetMissing(file, range).Last >= GetKeptBytes(file));
+        if (unstored.Count > 0) _partial.Add(file);
+        // An earlier attempt may have hashed the file in memory.
+        if (unstored.Count > 0 && verifier.IsVerified(model.Files[file], path)) (missing, unstored) = ([], []);
         Job.Progress.Add(bytes - missing.Sum(range => _written.GetMissing(file, range).Length), isFetched: false);
 
-        var transfer = new FileTransfer(file, missing.Count, hashFailures);
+        var transfer = new FileTransfer(file, missing.Count, hashFailures)
+        {
+            Unstored = unstored.Count == 0 ? null : new(model.Files[file], path, new(unstored.ToDictionary(
+                range => range,
+                range => _window.Add(_written.GetMissing(file, range) with { First = range * RangeBytes })))),
+        };
         _unverified.Enqueue(transfer);
         foreach (var range in missing) _missing.Writer.TryWrite((transfer, range));
     }
+
+    private long GetKeptBytes(int file) => _keptBytes?[model.Files[file].Path] ?? model.Files[file].Bytes;
 
     private async Task FetchAsync(CancellationToken cancellation)
     {
@@ -109,12 +130,17 @@ internal sealed class ModelDownload(
                 _written.Abandon(transfer.File);
                 transfer.Completed.TrySetCanceled(CancellationToken.None);
             }
+            // The range has arrived, unless its file is rejected.
+            transfer.Unstored?.Find(range)?.Arrived.TrySetCanceled(CancellationToken.None);
         }
     }
 
     private async Task FetchRangeAsync(FileTransfer transfer, int range, CancellationToken cancellation)
     {
         if (!transfer.IsRangeIgnored && !await CopyAsync(transfer, range, cancellation)) transfer.IsRangeIgnored = true;
+        if (transfer is { IsRangeIgnored: true, Unstored: not null })
+            throw DownloadSpace.CreateOneNodeError(Job.Stored, HubRangeFetcher.IgnoresRanges);
+        transfer.Unstored?.Find(range)?.Arrived.TrySetResult();
         if (!transfer.FinishRange()) return;
         // Only one task gets here, after all others have left the file.
         if (transfer.IsRangeIgnored) await CopyAsync(transfer, range: null, cancellation);
@@ -126,18 +152,29 @@ internal sealed class ModelDownload(
     private async Task<bool> CopyAsync(FileTransfer transfer, int? range, CancellationToken cancellation)
     {
         var file = transfer.File;
+        var buffered = range is null ? null : transfer.Unstored?.Find(range.Value);
         try
         {
             await using var writer = new DownloadFileWriter(file, GetPath(file), _written);
-            ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) => WriteAsync(file, writer, bytes, offset);
+            ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) =>
+                WriteAsync(file, writer, buffered, bytes, offset, isFetched: true);
             if (range is not { } part)
             {
                 await fetcher.FetchWholeAsync(file, Write, cancellation);
                 return true;
             }
+            var missing = _written.GetMissing(file, part);
+            if (buffered is not null) await OpenAsync(buffered, file, missing.First, cancellation);
             // The SHA-256 in another revision's manifest is only its curator's assertion.
-            if (transfer.HashFailures == 0) await CopyLocalAsync(file, part, writer, cancellation);
-            return await fetcher.FetchAsync(file, _written.GetMissing(file, part), Write, cancellation);
+            var blocks = transfer.HashFailures > 0 ? AsyncEnumerable.Empty<(long, ReadOnlyMemory<byte>)>()
+                : local.ReadBlocksAsync(model.Files[file], missing.First, missing.Last + 1, cancellation);
+            await foreach (var (offset, bytes) in blocks)
+            {
+                await WriteAsync(file, writer, buffered, bytes, offset, isFetched: false);
+                missing = missing with { First = offset + bytes.Length };
+            }
+            await writer.DrainAsync();
+            return await fetcher.FetchAsync(file, missing, Write, cancellation);
         }
         catch (Exception e) when (Disk.IsError(e))
         {
@@ -146,23 +183,30 @@ internal sealed class ModelDownload(
         }
     }
 
-    /// <summary>Copies as much of a range as this node has already.</summary>
-    private async Task CopyLocalAsync(int file, int range, DownloadFileWriter writer, CancellationToken cancellation)
+    /// <summary>Waits for a range's buffer, and fills it with the bytes before an offset, which are on disk.</summary>
+    private async Task OpenAsync(BufferedRange range, int file, long end, CancellationToken cancellation)
     {
-        var missing = _written.GetMissing(file, range);
-        var blocks = local.ReadBlocksAsync(model.Files[file], missing.First, missing.Last + 1, cancellation);
-        await foreach (var (offset, bytes) in blocks)
-            await WriteAsync(file, writer, bytes, offset, isFetched: false);
-        await writer.DrainAsync();
+        await range.OpenAsync(cancellation);
+        if (end == range.Bytes.First) return;
+        DiskFiles.Read(GetPath(file), () =>
+        {
+            using var stored = DiskFiles.OpenStream(GetPath(file), FileMode.Open, FileAccess.Read);
+            stored.Position = range.Bytes.First;
+            stored.ReadExactly(range.Data.Span[..(int)(end - range.Bytes.First)]);
+            return true;
+        });
     }
 
     private async ValueTask WriteAsync(
-        int file, DownloadFileWriter writer, ReadOnlyMemory<byte> bytes, long offset, bool isFetched = true)
+        int file, DownloadFileWriter writer, BufferedRange? buffered, ReadOnlyMemory<byte> bytes, long offset,
+        bool isFetched)
     {
-        var added = await writer.WriteAsync(bytes, offset);
-        if (added == 0) return;
-        Job.Progress.Add(added, isFetched);
-        _reservations[model.Files[file].Path].AddWritten(added);
+        if (buffered is not null) bytes.CopyTo(buffered.Data[(int)(offset - buffered.Bytes.First)..]);
+        var kept = bytes[..(int)Math.Clamp(GetKeptBytes(file) - offset, 0, bytes.Length)];
+        var added = kept.IsEmpty ? 0 : await writer.WriteAsync(kept, offset);
+        if (added == 0 && buffered is null) return;
+        Job.Progress.Add(buffered is null ? added : bytes.Length, isFetched);
+        attempt.Reservation?.AddWritten(added);
         // A whole file can take hours in one response.
         var endsRange = (offset + bytes.Length) % DownloadedRangeLog.RangeBytes < bytes.Length;
         if (endsRange) attempt.CheckCanContinue();
@@ -186,22 +230,58 @@ internal sealed class ModelDownload(
             try
             {
                 if (await VerifyAsync(transfer, cancellation) is { } fault) RestartFile(transfer, fault);
-                else source.VerifiedFiles++;
+                else if (!_partial.Contains(transfer.File)) source.VerifiedFiles++;
             }
             catch (OperationCanceledException) when (_rejected.ContainsKey(transfer.File))
             {
                 cancellation.ThrowIfCancellationRequested();
             }
+            if (transfer.Unstored is { } unstored) await unstored.ReleaseAsync(cancellation);
         }
     }
 
     private Task<string?> VerifyAsync(FileTransfer transfer, CancellationToken cancellation)
     {
         var file = transfer.File;
+        if (transfer.Unstored is { } unstored) return VerifyPartialAsync(transfer, unstored, cancellation);
         var growing = transfer.Completed.Task.IsCompletedSuccessfully ? null : new GrowingFile(
             (offset, bytes) => _written.WaitAsync(file, new ByteRange(offset, offset + bytes - 1), cancellation),
             transfer.Completed.Task);
         return verifier.VerifyAsync(model.Files[file], GetPath(file), growing, cancellation);
+    }
+
+    private async Task<string?> VerifyPartialAsync(
+        FileTransfer transfer, UnstoredRanges unstored, CancellationToken cancellation)
+    {
+        var file = transfer.File;
+        _inspectedBytes += await unstored.FindInspectedAsync(FetchBytesAsync, cancellation);
+        if (_inspectedBytes > DownloadLayout.MaxTemporaryBytes)
+            throw DownloadSpace.CreateOneNodeError(Job.Stored, "its files can be inspected only on disk");
+        var growing = new GrowingFile(WaitAsync, transfer.Completed.Task) { ReadUnstored = unstored.Read };
+        return await verifier.VerifyAsync(model.Files[file], GetPath(file), growing, cancellation);
+
+        async Task WaitAsync(long offset, int bytes)
+        {
+            var last = offset + bytes - 1;
+            await unstored.WaitAsync(new(offset, last), cancellation);
+            for (var range = (int)(offset / RangeBytes); range * RangeBytes <= last; range++)
+                if (unstored.Find(range) is null)
+                    await _written.WaitAsync(
+                        file, new(range * RangeBytes, Math.Min(last, (range + 1) * RangeBytes - 1)), cancellation);
+        }
+
+        async Task<byte[]> FetchBytesAsync(ByteRange range)
+        {
+            var data = new byte[range.Length];
+            return await fetcher.FetchAsync(file, range, Copy, cancellation) ? data
+                : throw DownloadSpace.CreateOneNodeError(Job.Stored, HubRangeFetcher.IgnoresRanges);
+
+            ValueTask Copy(ReadOnlyMemory<byte> bytes, long offset)
+            {
+                bytes.CopyTo(data.AsMemory((int)(offset - range.First)));
+                return ValueTask.CompletedTask;
+            }
+        }
     }
 
     private void RestartFile(FileTransfer transfer, string fault)
@@ -209,6 +289,7 @@ internal sealed class ModelDownload(
         var (file, hashFailures) = (transfer.File, transfer.HashFailures + 1);
         ScratchFiles.Delete(GetPath(file));
         _written.Forget(file);
+        _partial.Remove(file);
         if (hashFailures == MaxHashFailures)
             throw new CommandException(
                 ErrorCode.WrongBytes,
@@ -237,6 +318,9 @@ internal sealed class ModelDownload(
         public int HashFailures { get; }
 
         public bool IsRangeIgnored { get; set; }
+
+        /// <summary>The ranges that pass through memory; null if the whole file is stored.</summary>
+        public UnstoredRanges? Unstored { get; init; }
 
         /// <summary>Succeeds once the file is complete and flushed. Cancelled if the server rejects it.</summary>
         public TaskCompletionSource Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

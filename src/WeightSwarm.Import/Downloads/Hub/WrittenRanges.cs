@@ -35,6 +35,12 @@ internal sealed class WrittenRanges(HubModel model, ModelDownloadFolder folder)
         }
     }
 
+    /// <summary>Returns how many bytes at the start of a file have been written.</summary>
+    public long CountLeadingBytes(int file) => Enumerable
+        .Range(0, DownloadedRangeLog.CountRanges(model.Files[file].Bytes))
+        .Select(range => GetMissing(file, range)).Where(missing => missing.Length > 0)
+        .Select(missing => missing.First).FirstOrDefault(model.Files[file].Bytes);
+
     /// <summary>Records that the range in which an offset lies has been written up to just before it.</summary>
     public void Advance(int file, long end)
     {

@@ -28,7 +28,7 @@ public sealed partial class DownloadCleaner(
         set => store.Values.PostponedDeletions.Save(value.IsEmpty ? null : value);
     }
 
-    /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
+    /// <summary>Deletes what is left in a job's folders, and measures their donated folders again.</summary>
     internal async Task DiscardAsync(StoredDownloadJob job)
     {
         foreach (var donation in await Task.Run(() => DeleteFolders(job)))
@@ -41,7 +41,7 @@ public sealed partial class DownloadCleaner(
     /// </summary>
     internal async Task<bool> TryDropWeightsAsync(StoredDownloadJob job, CancellationToken cancellation)
     {
-        if (ledger.GetStatus(job.Donation) is not { IsWritable: true } status) return false;
+        if (ledger.GetDownloadStatus(job.Donation) is not { IsWritable: true } status) return false;
         var (folder, areAllGone) = (job.GetDownloadFolder(status.Donation.Path), true);
         try
         {
@@ -57,14 +57,6 @@ public sealed partial class DownloadCleaner(
         await ledger.RecountAsync(job.Donation, cancellation);
         if (!areAllGone) LogKept(folder.Files);
         return areAllGone;
-    }
-
-    /// <summary>Deletes what is left of a download after its model was added.</summary>
-    internal async Task CleanUpAsync(StoredDownloadJob job, Hash256 model)
-    {
-        if (DeleteFolders(job) is not { Count: > 1 } donations) return;
-        await operations.FreeStrayDataAsync(model);
-        foreach (var donation in donations) await ledger.RecountAsync(donation, CancellationToken.None);
     }
 
     /// <summary>Cancels the postponed deletions of the folders that a new job will use.</summary>
@@ -90,11 +82,11 @@ public sealed partial class DownloadCleaner(
     private static string GetFolderName(StoredDownloadJob job) => Path.GetFileName(job.GetDownloadFolder("/").Path);
 
     /// <summary>Deletes a job's download folders, and returns the donated folders that had one.</summary>
-    private List<Guid> DeleteFolders(StoredDownloadJob job)
+    internal List<Guid> DeleteFolders(StoredDownloadJob job)
     {
         if (!job.HasFolder) return [];
         List<Guid> used = [];
-        foreach (var status in ledger.GetStatus())
+        foreach (var status in ledger.GetStatus().Add(ledger.StateDownloads))
         {
             var (donation, folder) = (status.Donation, job.GetDownloadFolder(status.Donation.Path));
             try

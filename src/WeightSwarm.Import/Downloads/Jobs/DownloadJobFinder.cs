@@ -43,7 +43,7 @@ public sealed class DownloadJobFinder(DonationLedger ledger)
             return hasRevision && typed.Tag.Equals(tag, AnyCase) && typed.Reference.Path == wanted.Path;
         }
 
-        var model = ledger.GetStatus(job.Stored.Donation) is { } status
+        var model = ledger.GetDownloadStatus(job.Stored.Donation) is { } status
             ? job.Stored.ReadHubModel(status.Donation.Path) : null;
         var paths = (model?.Files.Select(file => file.Path) ?? job.Added?.Paths ?? []).ToList();
         var aliases = model?.Aliases ?? job.Added?.Commit.Aliases;

@@ -1,52 +1,74 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Files;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Hubs;
+
 namespace WeightSwarm.Import.Downloads.Jobs;
 
-/// <summary>A file of a download: its size, the bytes not yet on disk, and the donated folder that it is in.</summary>
-internal sealed record DownloadFile(string Path, long Bytes, long MissingBytes, Guid Donation);
-
-/// <summary>Assigns each file of a download to a donated folder. No file is split.</summary>
-/// <param name="Files">In torrent order.</param>
-/// <param name="SliceBytes">The most that is copied at the end to unite a slice whose files are in two folders.</param>
-internal sealed record DownloadLayout(IReadOnlyList<DownloadFile> Files, long SliceBytes)
+/// <summary>
+/// Decides which bytes of a hub's model a node keeps if the model does not fit: the leading slices, and the small
+/// files that <c>add</c> reads in full.
+/// </summary>
+internal sealed class DownloadLayout
 {
-    /// <summary>Returns the bytes that remain to be written in each donated folder.</summary>
-    public Dictionary<Guid, long> GetNeededBytes()
+    /// <summary>The limit for the small files, and again for the headers of the other files.</summary>
+    public const long MaxTemporaryBytes = 1L << 30;
+
+    private readonly List<(HubFile File, long FirstPiece, bool IsReadInFull)> _files = [];
+    private readonly long _pieceBytes;
+    private readonly int _piecesPerSlice, _slices;
+
+    /// <param name="files">All of the model's files, in any order.</param>
+    /// <param name="sliceBytes">The slice size in the network rules.</param>
+    public DownloadLayout(IReadOnlyList<HubFile> files, long sliceBytes)
     {
-        var (needed, before) = (new Dictionary<Guid, long>(), 0L);
-        foreach (var (index, file) in Files.Index())
+        _pieceBytes = PieceLength.Choose(files.Sum(file => file.Bytes));
+        // Only GGUF is known to have nothing but tensors after the first part.
+        var split = SplitFileSet.FromPaths(files.Select(file => file.Path))
+            .Where(set => ModelFileNames.GetExtension(set.OriginalPath) != ".gguf")
+            .SelectMany(set => set.Parts).ToHashSet();
+        var pieces = 0L;
+        foreach (var file in files.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
         {
-            needed[file.Donation] = needed.GetValueOrDefault(file.Donation)
-                + GetCost(file, Files.ElementAtOrDefault(index - 1), before);
-            before += file.Bytes;
+            _files.Add((file, pieces, IsSmall(file) || split.Contains(file.Path)));
+            pieces += PieceLength.CountPieces(file.Bytes, _pieceBytes);
         }
-        return needed;
+        _piecesPerSlice = SliceLayout.ComputePiecesPerSlice((int)Math.Max(1, pieces), _pieceBytes, sliceBytes);
+        _slices = (int)((pieces + _piecesPerSlice - 1) / _piecesPerSlice);
     }
 
-    /// <summary>Whether the download fits, given the free bytes of each donated folder.</summary>
-    public bool Fits(IReadOnlyDictionary<Guid, long> room) =>
-        GetNeededBytes().All(needed => needed.Value <= room.GetValueOrDefault(needed.Key, -1));
+    /// <summary>The size of the files that are downloaded to disk even if no slice fits.</summary>
+    public long SmallFileBytes => _files.Where(one => one.IsReadInFull).Sum(one => one.File.Bytes);
 
-    /// <summary>
-    /// Moves the files that have no data yet so that the download fits, changing folders only when one is full. Returns
-    /// null if that fails.
-    /// </summary>
-    public DownloadLayout? Spread(IReadOnlyDictionary<Guid, long> room)
+    /// <summary>Returns how many leading bytes of each file to keep, by path.</summary>
+    /// <param name="freeBytes">The space for further data.</param>
+    /// <param name="storedBytes">The bytes of each file that are on disk already, by path.</param>
+    public Dictionary<string, long> Fit(long freeBytes, IReadOnlyDictionary<string, long> storedBytes)
     {
-        var (left, placed, before) = (room.ToDictionary(), new List<DownloadFile>(), 0L);
-        foreach (var file in Files)
+        var (low, high) = (0, _slices);
+        while (low < high)
         {
-            var previous = placed.LastOrDefault();
-            var best = left.Keys.Where(id => id == file.Donation || file.MissingBytes == file.Bytes)
-                .OrderByDescending(id => (id == previous?.Donation, left[id]))
-                .Select(id => file with { Donation = id })
-                .FirstOrDefault(moved => GetCost(moved, previous, before) <= left[moved.Donation]);
-            if (best is null) return null;
-            left[best.Donation] -= GetCost(best, previous, before);
-            before += file.Bytes;
-            placed.Add(best);
+            var middle = (low + high + 1) / 2;
+            if (CountMissingBytes(Keep(middle), storedBytes) <= freeBytes) low = middle;
+            else high = middle - 1;
         }
-        return this with { Files = placed };
+        return Keep(low);
     }
 
-    private long GetCost(DownloadFile file, DownloadFile? previous, long bytesBefore) =>
-        file.MissingBytes + (file.Donation == previous?.Donation ? 0 : Math.Min(SliceBytes, bytesBefore));
+    /// <summary>Returns how many of the bytes to keep are not on disk yet.</summary>
+    public static long CountMissingBytes(
+        IReadOnlyDictionary<string, long> keptBytes, IReadOnlyDictionary<string, long> storedBytes) =>
+        keptBytes.Sum(file => Math.Max(0, file.Value - storedBytes.GetValueOrDefault(file.Key)));
+
+    // A file without a listed SHA-256 is in Git itself, and is read again for the commit proof.
+    private static bool IsSmall(HubFile file) => file.Sha256.Length == 0
+        || (file.Bytes <= SecretScanner.MaxSearchedBytes && !ModelFileNames.MayBeWeights(file.Path)
+            && ModelPath.GetFolder(file.Path).Length == 0);
+
+    private Dictionary<string, long> Keep(int slices) => _files.ToDictionary(
+        one => one.File.Path,
+        one => one.IsReadInFull ? one.File.Bytes
+            : Math.Clamp(((long)slices * _piecesPerSlice - one.FirstPiece) * _pieceBytes, 0, one.File.Bytes));
 }

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -14,165 +12,140 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads.Jobs;
 
-/// <summary>Finds and frees the donated space that models are downloaded to.</summary>
+/// <summary>Finds and frees the space on this node that models are downloaded to.</summary>
 public sealed class DownloadSpace(
     DonationLedger ledger, NodeStore store, SwarmHandle swarm, IReadOnlyReplicaTable table,
     IReplicaOperations operations, DownloadTakeover takeover)
 {
     /// <summary>Left free for folders and recovery metadata by downloads that would fill a donated folder.</summary>
-    internal const long SlackBytes = 256 << 10;
+    private const long SlackBytes = 256 << 10;
 
-    /// <summary>The followed jobs that have been given space, which a handover can free once they end.</summary>
-    internal ConcurrentDictionary<DownloadJob, DownloadLayout> Incoming { get; } = new();
+    private const long MaxHeaderBytes = 256 << 20;
 
-    /// <inheritdoc cref="IntakeSpace.IsFollowing"/>
-    internal bool IsFollowing => ledger.Intake.IsFollowing;
+    /// <summary>For each running job, the bytes for which this node has reserved no space.</summary>
+    internal ConcurrentDictionary<DownloadJob, long> UnreservedBytes { get; } = new();
 
     /// <summary>How long a job waits before it tries a blocked step again.</summary>
     internal TimeSpan RetryInterval => TimeSpan.FromMilliseconds(swarm.Timings.OriginRetryMs);
 
+    /// <summary>The space for new data in all donated folders, including their trash.</summary>
+    internal long FreeBytes => ledger.GetStatus().Sum(table.GetUsableBytes);
+
     /// <summary>
-    /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>), or that of a
-    /// download whose files it takes over. A hung folder is chosen only if no other has room; the job then waits for
-    /// it.
+    /// An upper limit for the size of a followed model that this node can hold in full. It changes as disks come and
+    /// go, and is too low until the stored models are loaded.
     /// </summary>
-    /// <exception cref="CommandException">The donated folders have too little space, even after a handover.</exception>
+    internal long LargestDownloadBytes =>
+        ledger.GetStatus().Select(d => table.GetUsableBytes(d) - SlackBytes).Append(0).Max();
+
+    /// <summary>
+    /// Chooses a job's folder. A hub's model that fits nowhere gets the donated folder with the most space, or else the
+    /// state folder.
+    /// </summary>
+    /// <inheritdoc cref="FindRoom" path="/param"/>
+    /// <exception cref="CommandException">The job needs space for all of its files, and no folder has it.</exception>
     internal Donation Choose(DownloadPlan plan, Guid? earlier = null)
     {
-        var (wanted, files) = (plan.Job, plan.Files);
-        var present = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsWritable: true })
-            .ToList();
-        earlier ??= takeover.FindDonation(plan);
-        // A download that has already started stays in its donated folder.
-        if (present.Find(d => d.Donation.Id == earlier || HasStarted(d.Donation)) is { } started)
-            return started.Donation;
-        present.RemoveAll(d => d.Donation.Disk.IsHung);
-        var layouts = present.OrderByDescending(d => d.AvailableBytes)
-            .Select(d => (d.Donation, Layout: CreateLayout(wanted, files, d.Donation)))
-            .OrderBy(d => d.Layout.Files.Sum(file => file.MissingBytes)).ToList();
-        foreach (var room in ListRoom(wanted))
-            foreach (var (donation, layout) in layouts.OrderBy(d => !d.Layout.Fits(room)))
-                if (Fit(wanted with { Donation = donation.Id }, layout, room) is not null)
-                    return donation;
-        var hung = ledger.GetStatus().FirstOrDefault(d => d.Donation is { Disk.IsHung: true, Returning: false }
-            && d.Donation.Drain is null && wanted.Bytes <= d.Donation.QuotaBytes - d.UsedBytes);
-        return hung?.Donation ?? throw CreateNoRoomError(wanted, hasDonation: present.Count > 0);
-
-        bool HasStarted(Donation donation) =>
-            donation.Disk.RunOr(false, () => DiskFiles.FolderExists(wanted.GetDownloadFolder(donation.Path).Files));
+        if (FindRoom(plan, earlier) is { } whole) return whole;
+        if (!plan.Job.MayKeepPart) throw CreateNoRoomError(plan.Job);
+        if (HasStarted(plan.Job, ledger.StateDownloads.Donation)) return ledger.StateDownloads.Donation;
+        var minBytes = CreateLayout(plan.Files).SmallFileBytes + GetHeaderBytes(plan.Job);
+        return (ListPresent().Where(d => !d.Donation.Disk.IsHung && ledger.HasSparseFiles(d.Donation.Id))
+            .Where(d => table.GetUsableBytes(d) > minBytes).MaxBy(table.GetUsableBytes)
+            ?? ledger.StateDownloads).Donation;
     }
+
+    /// <summary>
+    /// Returns the donated folder in which a download has started, or else one with room for all of it; null if there
+    /// is none. A hung folder is chosen only if no other has room; the job then waits for it.
+    /// </summary>
+    /// <param name="plan">The download.</param>
+    /// <param name="earlier">The job's previous folder; by default that of a download that it replaces.</param>
+    internal Donation? FindRoom(DownloadPlan plan, Guid? earlier = null)
+    {
+        var (job, present) = (plan.Job, ListPresent());
+        earlier ??= takeover.FindDonation(plan);
+        if (present.Find(d => d.Donation.Id == earlier || HasStarted(job, d.Donation)) is { } started)
+            return started.Donation;
+        var fitting =
+            from status in present
+            where !status.Donation.Disk.IsHung && status.AcceptsSlices
+            let needed = CountNewBytes(plan, status.Donation.Id) + (job.IsFollowed ? SlackBytes : 0)
+            where needed <= table.GetUsableBytes(status)
+            orderby needed > status.AvailableBytes, needed, status.AvailableBytes descending
+            select status;
+        var hung = ledger.GetStatus().Where(d => d.Donation is { Disk.IsHung: true, Returning: false, Drain: null }
+            && job.Bytes <= d.Donation.QuotaBytes - d.UsedBytes);
+        return fitting.Concat(hung).FirstOrDefault()?.Donation;
+    }
+
+    /// <summary>Returns a download's size without the files that other models have in a donated folder.</summary>
+    internal long CountNewBytes(DownloadPlan plan, Guid donation)
+    {
+        if (plan.Files.Count == 0) return plan.Job.Bytes;
+        var held = operations.GetHeldFiles(donation);
+        var linkedBytes = plan.Files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
+        return Math.Max(0, plan.Job.Bytes - linkedBytes);
+    }
+
+    /// <summary>Returns the bytes that a download in a folder has neither fetched nor found on that disk.</summary>
+    internal long CountMissingBytes(DownloadPlan plan, Donation donation) => Math.Min(
+        CountNewBytes(plan, donation.Id),
+        plan.Job.Bytes - donation.Disk.RunOr(0, plan.Job.GetDownloadFolder(donation.Path).GetAllocatedBytes));
 
     /// <exception cref="CommandException">The rest of the job cannot fit in its donated folder.</exception>
     internal void CheckRoom(StoredDownloadJob job, ModelDownloadFolder folder)
     {
-        if (ListRoom(job).Last().TryGetValue(job.Donation, out var room)
-            && job.Bytes - folder.GetAllocatedBytes() > room) throw CreateNoRoomError(job, hasDonation: true);
+        if (ledger.GetStatus(job.Donation) is { State: DonationState.Present } status
+            && job.Bytes - folder.GetAllocatedBytes() > table.GetUsableBytes(status)) throw CreateNoRoomError(job);
     }
 
-    private CommandException CreateNoRoomError(StoredDownloadJob job, bool hasDonation)
+    /// <summary>Says why this node cannot hold a download in full, as a clause.</summary>
+    internal string DescribeShortage() => ListPresent() is [_, ..] present
+        ? $"no donated folder on this node has more than {ByteSize.Format(present.Max(table.GetUsableBytes))} free"
+        : "this node has no donated folder to store it in";
+
+    /// <summary>Reserves bytes in a job's donated folder, deleting trash if needed; null if it has too few.</summary>
+    internal async Task<SpaceReservation?> TryReserveAsync(StoredDownloadJob job, long bytes)
     {
-        var free = ListRoom(job).Last().Values.DefaultIfEmpty(0).ToList();
-        var reason = hasDonation ? $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free"
-            : "this node has no donated folder to store it in";
-        if (free.Count > 1 && job.PlacesFilesSeparately)
-            reason += $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them";
-        var remedy = "donate more with `weightswarm donate SIZE PATH`";
-        if (job.CanSelectFiles) remedy += ", or download only some files with --files";
-        return new CommandException(
-            ErrorCode.NoRoom, $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
+        var wanted = bytes + (job.IsFollowed && bytes > 0 ? SlackBytes : 0);
+        if (ledger.GetStatus(job.Donation) is not { } status || wanted > table.GetUsableBytes(status)) return null;
+        var isFree = wanted <= status.AvailableBytes || await operations.FreeSpaceAsync(job.Donation, wanted);
+        return isFree ? ledger.TryReserve(job.Donation, bytes) : null;
     }
 
-    /// <summary>
-    /// Returns an upper limit for the size of a followed model that this node can download, after a handover if
-    /// necessary. It changes as disks come and go, and is too low until the stored models are loaded.
-    /// </summary>
-    internal long GetLargestDownloadBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
-        .Sum(d => Math.Max(0, GetBytesAfterHandover(d, except: 0) - SlackBytes));
-
-    /// <summary>Returns the donated bytes that a rule keeps free for new publications.</summary>
-    internal long GetPublicationBytes() =>
-        ledger.GetStatus().Where(d => d.AcceptsSlices).Sum(d => IntakeSpace.GetShare(d.Donation.QuotaBytes));
-
-    /// <summary>Keeps space free for downloads. Once a publication has used it, older models are handed over.</summary>
-    internal void KeepHeadroom(bool isFollowing, bool expectsPublications, long nowMs)
+    /// <summary>Reserves the space for as much of a hub's model as fits.</summary>
+    /// <returns>The leading bytes of each file to keep, by path, and their reservation, which may be null.</returns>
+    internal async Task<(Dictionary<string, long> KeptBytes, SpaceReservation? Reservation)> ReservePartAsync(
+        StoredDownloadJob job, IReadOnlyList<HubFile> files, IReadOnlyDictionary<string, long> storedBytes)
     {
-        var intake = ledger.Intake;
-        (intake.IsFollowing, intake.ExpectsPublications) = (isFollowing, expectsPublications);
-        if (expectsPublications && ledger.GetRecentStatus()
-            .Any(d => d.AcceptsSlices && d.AvailableBytes < intake.GetPublicationBytes(d.Donation)))
-            intake.HandOverUntilMs = nowMs + swarm.Timings.IntentTtlMs;
+        if (ledger.GetStatus(job.Donation) is { } before && table.GetUsableBytes(before) > before.AvailableBytes)
+            await operations.FreeSpaceAsync(job.Donation, job.Bytes - storedBytes.Values.Sum());
+        var freeBytes = ledger.GetStatus(job.Donation)?.AvailableBytes ?? 0;
+        var kept = CreateLayout(files).Fit(freeBytes - GetHeaderBytes(job), storedBytes);
+        var bytes = DownloadLayout.CountMissingBytes(kept, storedBytes) + GetHeaderBytes(job);
+        return (kept, ledger.TryReserve(job.Donation, Math.Min(bytes, freeBytes)));
     }
 
     /// <summary>
-    /// Lists the bytes that a job can have in each donated folder: now, after deleting the trash, and after a handover
-    /// if it may cause one.
+    /// Says why this node lacks the temporary space to hash a model without storing it, as a clause; null if it has it.
     /// </summary>
-    internal IEnumerable<Dictionary<Guid, long>> ListRoom(StoredDownloadJob job)
+    internal string? FindTemporaryShortage(StoredDownloadJob job, IReadOnlyList<HubFile> files)
     {
-        var present = ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present);
-        yield return Measure(d => d.AvailableBytes);
-        yield return Measure(table.GetUsableBytes);
-        if (job.IsFollowed || IsFollowing) yield return Measure(d => GetBytesAfterHandover(d, job.Number));
-
-        Dictionary<Guid, long> Measure(Func<DonationStatus, long> getBytes) => present.ToDictionary(
-            d => d.Donation.Id, d => d.IsSuspended ? 0 : Math.Max(0, getBytes(d) - (job.IsFollowed ? SlackBytes : 0)));
+        var bytes = CreateLayout(files).SmallFileBytes;
+        if (bytes > DownloadLayout.MaxTemporaryBytes)
+            return $"{ByteSize.Format(bytes)} of its files can be inspected only on disk";
+        if (ledger.GetStatus(job.Donation) is not null)
+            return ledger.HasSparseFiles(job.Donation) ? null : "its disk can store only whole downloads";
+        var neededBytes = 2 * (bytes + GetHeaderBytes(job));
+        return DiskFiles.GetSpace(Path.GetDirectoryName(ledger.StateDownloads.Donation.Path)!).Free < neededBytes
+            ? $"the disk of this node's state folder has less than {ByteSize.Format(neededBytes)} free" : null;
     }
 
-    /// <summary>Returns the layout if it fits, or else one that spans donated folders; null if there is none.</summary>
-    internal DownloadLayout? Fit(StoredDownloadJob job, DownloadLayout layout, Dictionary<Guid, long> room)
+    /// <summary>Throws if the owner has ended or is ending the donation of the job's folder.</summary>
+    internal void CheckDonation(DownloadJob job)
     {
-        if (layout.Fits(room)) return layout;
-        // Spanning needs symbolic links and holes.
-        if (!job.PlacesFilesSeparately || ledger.SplitsDownloads(job.Donation)) return null;
-        return layout.Spread(room.Where(d => !ledger.SplitsDownloads(d.Key))
-            .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
-    }
-
-    /// <summary>Reads where a job's files are. A file on an unavailable disk counts as not started.</summary>
-    internal DownloadLayout ReadLayout(
-        StoredDownloadJob job, IReadOnlyList<HubFile> files, ModelDownloadFolder folder)
-    {
-        if (!job.PlacesFilesSeparately)
-        {
-            var bytes = job.CountBytes(files);
-            return new([new("", bytes, Math.Max(0, bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
-        }
-        var (present, isUnited) = (ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present), false);
-        var layout = CreateLayout(job, files.Select(file =>
-        {
-            var path = folder.Locate(file.Path);
-            if (present.FirstOrDefault(d => Paths.IsWithin(path, d.Donation.Path))?.Donation.Id is not { } id
-                || DiskFiles.ReadMetadata(path) is not { } stat) return new(
-                    file.Path, file.Bytes, file.Bytes, job.Donation);
-            // Only the import links such a file, so an interrupted run has already used the space for uniting slices.
-            isUnited |= id != job.Donation && stat.Links > 1;
-            return new DownloadFile(
-                file.Path, file.Bytes, stat.Links > 1 ? 0 : Math.Max(0, file.Bytes - stat.AllocatedBytes), id);
-        }));
-        return isUnited ? layout with { SliceBytes = 0 } : layout;
-    }
-
-    /// <summary>Deletes the symbolic links in a download, except those to its own files on other disks.</summary>
-    internal void DeleteStrayLinks(StoredDownloadJob job, ModelDownloadFolder folder)
-    {
-        var overflows = ledger.GetStatus().Select(d => job.GetDownloadFolder(d.Donation.Path).Overflow).ToList();
-        Visit(folder.Files);
-
-        void Visit(string entry)
-        {
-            if (DiskFiles.ReadLink(entry) is { } target)
-            {
-                var path = Path.GetRelativePath(folder.Files, entry);
-                if (!overflows.Exists(other => target == Path.Combine(other, path))) ScratchFiles.Delete(entry);
-            }
-            else if (DiskFiles.FolderExists(entry)) Array.ForEach(DiskFiles.ListEntries(entry), Visit);
-        }
-    }
-
-    /// <summary>Throws if the owner has ended or is ending the donation of one of the job's folders.</summary>
-    internal void CheckDonation(DownloadJob job, Guid donation)
-    {
-        if (ledger.GetStatus(donation) is null or { State: DonationState.Returning })
+        if (ledger.GetDownloadStatus(job.Stored.Donation) is null or { State: DonationState.Returning })
             throw CreateNotDonatedError(job, ErrorCode.DonationReturned);
     }
 
@@ -190,13 +163,10 @@ public sealed class DownloadSpace(
     /// <summary>If a download's file is on a pool, lets it continue on another of the pool's disks.</summary>
     internal async Task MoveOffFullDiskAsync(StoredDownloadJob job, string file, CancellationToken cancellation)
     {
-        var path = Disk.Of(file).RunOr(null, () => DiskFiles.ReadLink(file)) ?? file;
-        if (ledger.GetStatus().FirstOrDefault(d => Paths.IsWithin(path, d.Donation.Path)) is not { } status) return;
+        if (ledger.GetStatus(job.Donation) is not { } status || !Paths.IsWithin(file, status.Donation.Path)) return;
         var scratch = job.GetDownloadFolder(status.Donation.Path).Scratch;
-        await PoolFileMover.TryMoveAsync(status, path, scratch, cancellation);
+        await PoolFileMover.TryMoveAsync(status, file, scratch, cancellation);
     }
-
-    internal Disk? FindDisk(Guid donation) => ledger.GetStatus(donation)?.Donation.Disk;
 
     internal bool IsUnwritable(Guid donation) => ledger.GetStatus(donation) is { IsWritable: false };
 
@@ -208,39 +178,29 @@ public sealed class DownloadSpace(
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");
 
-    private long GetBytesAfterHandover(DonationStatus status, int except)
-    {
-        var (id, pinned) = (status.Donation.Id, store.Pins.List());
-        var incoming = Incoming.Where(job => job.Key.Number != except).SelectMany(job => job.Value.Files)
-            .Where(file => file.Donation == id).Sum(file => file.Bytes);
-        var held = table.All
-            .Where(each => ledger.Intake.IsFollowed(each.Entry.ModelId) && !pinned.Contains(each.Entry.ModelId))
-            .Sum(each => each.Held.Slices.Where(slice => each.GetFolder(slice).Donation == id)
-                .Sum(each.Entry.GetSliceBytes));
-        return Math.Min(status.Donation.QuotaBytes, table.GetUsableBytes(status) + incoming + held);
-    }
+    /// <summary>Creates the error for a running job that turns out to need space for all of its files.</summary>
+    internal static CommandException CreateOneNodeError(StoredDownloadJob job, string obstacle) => new(
+        ErrorCode.NoRoom,
+        $"{job.Model} needs {ByteSize.Format(job.Bytes)} on one node, because {obstacle}: donate more with " +
+        "`weightswarm donate SIZE PATH`, and add it again");
 
-    /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
-    private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HubFile> files, Donation donation)
-    {
-        if (files.Count == 0 && !job.PlacesFilesSeparately)
-            return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
-        var held = operations.GetHeldFiles(donation.Id);
-        if (!job.PlacesFilesSeparately)
-        {
-            var linked = files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
-            return new([new("", job.Bytes, Math.Max(0, job.Bytes - linked), donation.Id)], 0);
-        }
-        return CreateLayout(job, files.Select(
-            file => new DownloadFile(file.Path, file.Bytes, held.Contains(file.Sha256) ? 0 : file.Bytes, donation.Id)));
-    }
+    /// <summary>Estimates the space for the headers of the files that are not kept.</summary>
+    private static long GetHeaderBytes(StoredDownloadJob job) => SlackBytes + Math.Min(job.Bytes / 64, MaxHeaderBytes);
 
-    private DownloadLayout CreateLayout(StoredDownloadJob job, IEnumerable<DownloadFile> files)
+    private static bool HasStarted(StoredDownloadJob job, Donation donation) =>
+        donation.Disk.RunOr(false, () => DiskFiles.FolderExists(job.GetDownloadFolder(donation.Path).Files));
+
+    private List<DonationStatus> ListPresent() =>
+        [.. ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsWritable: true })];
+
+    private DownloadLayout CreateLayout(IReadOnlyList<HubFile> files) =>
+        new(files, (swarm.Charter?.Policy ?? ReplicationPolicy.Default).SliceBytes);
+
+    private CommandException CreateNoRoomError(StoredDownloadJob job)
     {
-        var sorted = files.Where(file => file.Bytes > 0)
-            .OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)).ToList();
-        long pieceBytes = PieceLength.Choose(job.Bytes), maxPieces = job.Bytes / pieceBytes + sorted.Count;
-        var policy = swarm.Charter?.Policy ?? ReplicationPolicy.Default;
-        return new(sorted, Math.Max(policy.SliceBytes, (maxPieces / SliceLayout.MaxSlices + 1) * pieceBytes));
+        var remedy = "donate more with `weightswarm donate SIZE PATH`";
+        if (job.CanSelectFiles) remedy += ", or download only some files with --files";
+        return new CommandException(
+            ErrorCode.NoRoom, $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {DescribeShortage()}: {remedy}");
     }
 }

@@ -29,7 +29,7 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
     /// <summary>Lists the downloads that a plan can take files from, the most useful first.</summary>
     internal List<EarlierDownload> List(DownloadPlan plan)
     {
-        if (!plan.Job.PlacesFilesSeparately) return [];
+        if (!plan.Job.MayKeepPart) return [];
         var others = jobs.List().Where(
             job => job.Model == plan.Job.Model && job.Outcome != JobOutcome.Succeeded && !job.IsSame(plan.Job));
         return
@@ -57,13 +57,13 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
         earlier.Job.IsFinished || (earlier.IsReplaced && !next.IsFollowed);
 
     /// <summary>
-    /// Moves the common files of a stopped download to a prepared one, with their progress and hashes. Each file stays
-    /// on its disk. It may be repeated.
+    /// Moves the common files of a stopped download to a prepared one, with their progress and hashes. Does nothing
+    /// if they are in different folders. It may be repeated.
     /// </summary>
     /// <exception cref="IOException">A disk has failed or hangs.</exception>
     internal void MoveFiles(StoredDownloadJob from, StoredDownloadJob to)
     {
-        if (Open(from) is not { } source || Open(to) is not { } target) return;
+        if (from.Donation != to.Donation || Open(from) is not { } source || Open(to) is not { } target) return;
         var available = source.Model.Files.Index().ToLookup(one => GetContent(one.Item), one => one.Index);
         foreach (var (index, file) in target.Model.Files.Index())
             if (GetContent(file) is { } content)
@@ -99,31 +99,31 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
 
     private HubModel? ReadModel(StoredDownloadJob job)
     {
-        if (ledger.GetStatus(job.Donation) is not { IsWritable: true, Donation: var donation }) return null;
+        if (ledger.GetDownloadStatus(job.Donation) is not { IsWritable: true, Donation: var donation }) return null;
         return donation.Disk.RunOr(null, () => job.ReadHubModel(donation.Path)) is { Files.IsDefault: false } model
             ? model : null;
     }
 
     private OpenDownload? Open(StoredDownloadJob job)
     {
-        if (ledger.GetStatus(job.Donation) is not { } status) return null;
+        if (ledger.GetDownloadStatus(job.Donation) is not { } status) return null;
         var folder = job.GetDownloadFolder(status.Donation.Path);
         if (folder.ReadModel() is not { Files.IsDefault: false } model) return null;
         var key = DownloadVerifier.CreateKey(job, model);
-        return new(job, folder, model, new(folder.Ranges), key, new(store.ImportHashes, key));
+        return new(folder, model, new(folder.Ranges), key, new(store.ImportHashes, key));
     }
 
     private void TryMove(OpenDownload source, int from, OpenDownload target, int to)
     {
         var (oldName, name) = (source.Model.Files[from].Path, target.Model.Files[to].Path);
         var oldPath = source.Folder.Locate(oldName);
-        if (FindFolderOnSameDisk(oldPath, source.Job, target.Job) is not { } folder) return;
+        if (DiskFiles.ReadLink(oldPath) is not null) return;
         if (DiskFiles.Exists(target.Folder.Locate(name)) || DiskFiles.ReadStamp(oldPath) is not { } stamp) return;
         var hashes = source.Hashes.Find(new ScannedFile(oldName, oldPath, stamp));
 
         // The log comes first. After a crash, a log without its file is harmless, but a file without it is refetched.
         target.Log.CopyFrom(source.Log, from, to);
-        target.Folder.Redirect(name, folder);
+        target.Folder.CreateParent(name);
         var path = target.Folder.Locate(name);
         ScratchFiles.Move(oldPath, path);
 
@@ -132,18 +132,7 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
             target.Hashes.Record(FileHashJournal.Restamp(hashes, path, moved));
     }
 
-    /// <summary>Returns the new job's folder on the disk of an earlier job's file; null if it can have none.</summary>
-    private ModelDownloadFolder? FindFolderOnSameDisk(string path, StoredDownloadJob from, StoredDownloadJob to)
-    {
-        var donation = ledger.GetStatus().Where(status => status.IsWritable).Select(status => status.Donation)
-            .FirstOrDefault(one => Paths.IsWithin(path, from.GetDownloadFolder(one.Path).Path));
-        if (donation is null) return null;
-        // A download reaches another disk through symbolic links, which not every file system has.
-        var canLink = !ledger.SplitsDownloads(donation.Id) && !ledger.SplitsDownloads(to.Donation);
-        return donation.Id == to.Donation || canLink ? to.GetDownloadFolder(donation.Path) : null;
-    }
-
     private sealed record OpenDownload(
-        StoredDownloadJob Job, ModelDownloadFolder Folder, HubModel Model, DownloadedRangeLog Log,
-        ImportHashCacheKey Key, FileHashJournal Hashes);
+        ModelDownloadFolder Folder, HubModel Model, DownloadedRangeLog Log, ImportHashCacheKey Key,
+        FileHashJournal Hashes);
 }

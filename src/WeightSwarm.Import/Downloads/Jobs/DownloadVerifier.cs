@@ -42,6 +42,10 @@ internal sealed class DownloadVerifier(ImportHashCache hashCache, ImportHashCach
         return id == file.GitId ? null : $"its git hash is {id}, not {file.GitId}";
     }
 
+    /// <summary>Whether a file was verified earlier, and has not changed since.</summary>
+    public bool IsVerified(HubFile file, string path) => DiskFiles.ReadStamp(path) is { } stamp
+        && _journal.Find(new ScannedFile(file.Path, path, stamp))?.Sha256.ToString() == file.Sha256;
+
     /// <summary>Writes the torrent hashes computed so far to the hash cache on disk.</summary>
     public void Dispose() => _journal.Flush();
 

@@ -63,8 +63,11 @@ public sealed class DownloadAttempt(
 
     internal DownloadSpace Space => space;
 
-    /// <summary>One reservation for each donated folder that the files are in; empty while the job waits.</summary>
-    internal ImmutableArray<SpaceReservation> Reservations { get; set; } = [];
+    /// <summary>The space for the bytes that are kept; null while the job waits, or if it keeps none.</summary>
+    internal SpaceReservation? Reservation { get; set; }
+
+    /// <summary>Whether the attempt has got its space.</summary>
+    internal bool IsAdmitted { get; set; }
 
     /// <summary>Released by the scheduler when the files have arrived, so that the link is not left idle.</summary>
     internal IDisposable? Slot { get; set; }
@@ -72,27 +75,23 @@ public sealed class DownloadAttempt(
     /// <summary>Cancelled by <see cref="Yield"/>.</summary>
     internal CancellationToken Yielded => _yielded.Token;
 
-    /// <summary>
-    /// Waits for space and a slot. Returns the reservation of each file that is not empty, by path. A torrent has no
-    /// file list and one reservation. Call <see cref="Release"/> before calling it again.
-    /// </summary>
-    internal async Task<Dictionary<string, SpaceReservation>> ReserveAsync(
-        IReadOnlyList<HubFile> files, CancellationToken cancellation) =>
-        (await scheduler.AdmitAsync(this, files, cancellation)).Files
-            .ToDictionary(file => file.Path, file => Reservations.First(each => each.Donation == file.Donation));
+    /// <inheritdoc cref="DownloadScheduler.AdmitAsync"/>
+    internal Task<Dictionary<string, long>?> ReserveAsync(
+        IReadOnlyList<HubFile> files, CancellationToken cancellation, Func<Task<string?>>? findObstacle = null) =>
+        scheduler.AdmitAsync(this, files, findObstacle, cancellation);
 
     /// <summary>Interrupts the attempt in favour of a more urgent download. Safe after disposal.</summary>
     internal void Yield()
     {
         lock (_yielded)
-            if (!Reservations.IsEmpty)
+            if (IsAdmitted)
                 _ = _yielded.CancelAsync();
     }
 
-    /// <exception cref="CommandException">A folder is no longer donated.</exception>
+    /// <exception cref="CommandException">The folder is no longer donated.</exception>
     internal void CheckCanContinue()
     {
-        foreach (var reservation in Reservations) space.CheckDonation(job, reservation.Donation);
+        space.CheckDonation(job);
         if (scheduler.MustYield(job)) Yield();
     }
 
@@ -100,15 +99,14 @@ public sealed class DownloadAttempt(
         ErrorCode.DownloadGone,
         $"the partial download of {Job.Stored.Model} has disappeared from '{Folder.Path}': add it again");
 
-    /// <summary>Returns the facts that hold for any download in this attempt's folders.</summary>
-    internal FileProvenance CreateProvenance() => FileProvenance.ForDownload(
-        donation.Id, [.. Reservations.Select(each => space.FindDisk(each.Donation)).OfType<Disk>().Union([Disk])]);
+    /// <summary>Returns the facts that hold for any download in this attempt's folder.</summary>
+    internal FileProvenance CreateProvenance() => FileProvenance.ForDownload(donation.Id, Disk);
 
     /// <summary>Frees the reserved space that was not written.</summary>
     internal void Release()
     {
-        foreach (var reservation in Reservations) reservation.Dispose();
-        Reservations = [];
+        Reservation?.Dispose();
+        (Reservation, IsAdmitted) = (null, false);
     }
 
     /// <inheritdoc/>

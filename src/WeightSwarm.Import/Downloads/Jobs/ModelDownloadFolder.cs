@@ -21,9 +21,6 @@ public sealed record ModelDownloadFolder(string Path)
     /// <summary>Folder that contains only the model's files.</summary>
     internal string Files => System.IO.Path.Combine(Path, "files");
 
-    /// <summary>Folder for the files of a download whose own folder, which links to them, is on another disk.</summary>
-    internal string Overflow => System.IO.Path.Combine(Path, "overflow");
-
     /// <summary>Path of the <see cref="DownloadedRangeLog"/>.</summary>
     internal string Ranges => System.IO.Path.Combine(Path, "ranges");
 
@@ -135,25 +132,26 @@ public sealed record ModelDownloadFolder(string Path)
         }
     }
 
-    /// <summary>Returns where a file's data is, given its path in the model. The file need not exist.</summary>
-    internal string Locate(string file)
+    /// <summary>Returns where a file is, given its path in the model. The file need not exist.</summary>
+    internal string Locate(string file) => System.IO.Path.Combine(Files, file);
+
+    /// <summary>Deletes the symbolic links among the files, so that nothing outside is written or published.</summary>
+    internal void DeleteLinks()
     {
-        var path = System.IO.Path.Combine(Files, file);
-        return DiskFiles.ReadLink(path) ?? path;
+        Visit(Files);
+
+        static void Visit(string entry)
+        {
+            if (DiskFiles.ReadLink(entry) is not null) ScratchFiles.Delete(entry);
+            else if (DiskFiles.FolderExists(entry)) Array.ForEach(DiskFiles.ListEntries(entry), Visit);
+        }
     }
 
-    /// <summary>Makes a file without data continue in this folder, or in the overflow of another.</summary>
-    internal void Redirect(string file, ModelDownloadFolder to)
-    {
-        var (link, old) = (System.IO.Path.Combine(Files, file), Locate(file));
-        var target = to == this ? link : System.IO.Path.Combine(to.Overflow, file);
-        CreateParent(file);
-        DiskFiles.CreateFolder(System.IO.Path.GetDirectoryName(target)!);
-        if (old == target) return;
-        ScratchFiles.Delete(link);
-        if (DiskFiles.FileExists(target)) ScratchFiles.Delete(target);
-        if (to != this) DiskFiles.CreateSymbolicLink(link, target);
-    }
+    /// <summary>Returns the bytes of each file that need no further space, by path. A shared file needs none.</summary>
+    internal Dictionary<string, long> ReadStoredBytes(IEnumerable<HubFile> files) => files.ToDictionary(
+        file => file.Path,
+        file => DiskFiles.ReadMetadata(Locate(file.Path)) is not { } stat ? 0
+            : stat.Links > 1 ? file.Bytes : Math.Min(file.Bytes, stat.AllocatedBytes));
 
     /// <summary>Creates the subfolder for one of the model's files.</summary>
     /// <exception cref="IOException">The download's folder is missing, perhaps because another disk is mounted.

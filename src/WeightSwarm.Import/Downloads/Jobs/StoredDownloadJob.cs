@@ -45,7 +45,7 @@ public abstract record StoredDownloadJob(string Url)
     /// <summary>What started the job.</summary>
     internal AddTrigger Trigger { get; init; }
 
-    /// <summary>The id of the donated folder to download to.</summary>
+    /// <summary>The id of the donated folder to download to; empty for the state folder.</summary>
     internal Guid Donation { get; init; }
 
     /// <summary>Total size of the files.</summary>
@@ -93,10 +93,8 @@ public abstract record StoredDownloadJob(string Url)
     /// <summary>Whether the job has a folder in a donation.</summary>
     internal virtual bool HasFolder => true;
 
-    /// <summary>
-    /// Whether each file is given its own space, in any donated folder. Otherwise all files share one reservation.
-    /// </summary>
-    internal virtual bool PlacesFilesSeparately => false;
+    /// <summary>Whether the files come from a hub, where other nodes can fetch what does not fit here.</summary>
+    internal virtual bool MayKeepPart => false;
 
     /// <summary>
     /// Whether the job takes one of the few download slots. A torrent does not: its peers may be offline for days,
@@ -172,11 +170,9 @@ internal abstract record HubJob(string Url, ProxyEnvironmentVariables? Proxy) : 
 /// <summary>Downloads the files of one commit.</summary>
 internal sealed record HubDownloadJob(string Url, ProxyEnvironmentVariables? Proxy) : HubJob(Url, Proxy)
 {
-    internal override bool PlacesFilesSeparately => true;
+    internal override bool MayKeepPart => true;
 
     internal override bool TakesSlot => true;
-
-    internal override bool CanSelectFiles => !IsFollowed;
 
     internal override bool FollowsHead => IsFollowed;
 

@@ -148,7 +148,7 @@ internal sealed class TorrentDownloader(
         protected override async Task<bool> OnStatusAsync(
             string key, TorrentStatus status, CancellationToken cancellation)
         {
-            var (job, reservation) = (attempt.Job, attempt.Reservations.Single());
+            var (job, reservation) = (attempt.Job, attempt.Reservation!);
             attempt.CheckCanContinue();
             rules?.CheckIdle(IdleMs);
             reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - status.TotalWantedDoneBytes));

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>Finds the current sources of a model's pieces from gossip alone, without a tracker or the DHT.</summary>
 public static class ModelSourceFinder
 {
-    private const int EnoughHolders = 2;
+    private const int EnoughHolders = 2, MaxAsked = 16;
 
     /// <summary>
     /// Takes a snapshot for finding one model's sources, and for nothing else. If the model is only proposed, the view
@@ -66,10 +66,17 @@ public static class ModelSourceFinder
     }
 
     /// <summary>Returns the other online nodes that can supply the model's metadata, even without its data.</summary>
-    public static IReadOnlyList<NodeId> GetHolders(SwarmSnapshot? snapshot, Hash256 model) =>
-        snapshot?.View?.Find(model) is { } view
-            ? [.. view.Holders.Select(h => h.Node).Union(view.Commits.Reports.Keys).Where(n => IsPresent(snapshot, n))]
-            : [];
+    public static IReadOnlyList<NodeId> GetHolders(SwarmSnapshot? snapshot, Hash256 model)
+    {
+        if (snapshot?.View?.Find(model) is not { } view) return [];
+        var nodes = view.Holders.Select(h => h.Node).Union(view.Commits.Reports.Keys)
+            .Where(n => IsPresent(snapshot, n));
+        if (nodes.Any() || !view.Entry.IsArriving) return [.. nodes];
+        // Only the node that added the model has its metadata, and the founder's key may be on any node.
+        var author = view.IsFounderEntry ? snapshot.Charter?.FounderNode : view.Author;
+        var online = snapshot.View.Nodes.Keys.Where(n => IsPresent(snapshot, n));
+        return [.. online.OrderBy(n => n != author).Take(MaxAsked)];
+    }
 
     /// <summary>Returns the other nodes from which a model's data or metadata can be requested.</summary>
     public static async Task<IReadOnlyList<NodeId>> GetHoldersAsync(

@@ -38,12 +38,15 @@ public sealed class DonationLedger
         _space = new DonatedSpaceTracker(_probe, volumes, Unfreed, time, key => FindRecorded(key));
         _donations = [.. store.List()];
         foreach (var donation in _donations) _space.Open(donation.Id);
-        Intake = new IntakeSpace(stateFolder);
+        var downloads = new Donation(Guid.Empty, Path.Combine(stateFolder, "downloads"), 0, 0, 0, Returning: false);
+        StateDownloads = new(downloads, DonationState.Present, Fault: null, 0, 0, 0, 0) { IsWritable = true };
         Rollbacks = new BackupRollbackDetector(store, this);
     }
 
-    /// <summary>The space that downloads need, and the followed models that may make way.</summary>
-    public IntakeSpace Intake { get; }
+    /// <summary>
+    /// The subfolder of the state folder for downloads that store no slice. It is not donated, and its id is empty.
+    /// </summary>
+    public DonationStatus StateDownloads { get; }
 
     /// <summary>Returns the records of a model's folder; null if it is not loaded. Called on any thread.</summary>
     internal Func<LocalModelKey, RecordedFolder?> FindRecorded { get; init; } = _ => null;
@@ -235,6 +238,15 @@ public sealed class DonationLedger
     public bool UsesSliceFiles(Guid donation)
     {
         lock (_lock) return _space.Find(donation)?.Layout is DonationLayout.SliceFiles or DonationLayout.Pool;
+    }
+
+    /// <summary>Returns the status of a download's folder: a donated one, or <see cref="StateDownloads"/>.</summary>
+    public DonationStatus? GetDownloadStatus(Guid id) => id == Guid.Empty ? StateDownloads : GetStatus(id);
+
+    /// <summary>Whether a donated folder stores full-length files, with holes for the slices that it lacks.</summary>
+    public bool HasSparseFiles(Guid donation)
+    {
+        lock (_lock) return _space.Find(donation)?.Layout == DonationLayout.Sparse;
     }
 
     /// <summary>Whether a donated folder also splits finished downloads into one file per slice, as on FAT.</summary>

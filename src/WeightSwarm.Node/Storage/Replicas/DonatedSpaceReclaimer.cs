@@ -28,7 +28,6 @@ internal sealed class DonatedSpaceReclaimer(
 
     private readonly LowSpacePolicy _lowSpace = new(store.Values, clock);
     private readonly FullVolumeAlert _alert = new(table, warnings);
-    private readonly FollowedModelHandover _handover = new(store, ledger, swarm, table, trash, clock);
     // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
@@ -59,7 +58,6 @@ internal sealed class DonatedSpaceReclaimer(
         await trash.UpdateAsync(
             donations.Where(d => _measured.Contains(d.Donation.Id) || d.VolumeFreeBytes < d.Donation.ReserveBytes),
             timings, stopping);
-        await _handover.UpdateAsync(timings, stopping);
     }
 
     /// <summary>
@@ -137,8 +135,7 @@ internal sealed class DonatedSpaceReclaimer(
         Handovers = [.. handovers];
         capacity.PlannedMoveBytes = planner.PlannedBytes;
         evictor.Update(all, network?.ClockSuspectReason is null ? clock.Now.UnixMs : null);
-        var demands = _handover.Demands.Concat(all.Select(evictor.KeepCatalogued))
-            .Where(demand => !demand.From.IsEmpty).ToImmutableArray();
+        var demands = all.Select(evictor.KeepCatalogued).Where(demand => !demand.From.IsEmpty).ToImmutableArray();
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) swarm.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
         var slices = planner.Moves.Any() ? 0 : all.Sum(demand => demand.From.Values.Sum(each => each.Count));

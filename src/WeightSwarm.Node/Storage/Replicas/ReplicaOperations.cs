@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -35,10 +36,11 @@ public interface IReplicaOperations
     Task<bool> DropDownloadedFileAsync(string path, string sha256, CancellationToken cancellation);
 
     /// <inheritdoc cref="DownloadedModelImporter.ImportAsync"/>
-    Task ImportAsync(ModelContent content, Guid donation, string folder, CancellationToken cancellation);
+    Task ImportAsync(
+        ModelContent content, Guid donation, string folder, SliceSet slices, CancellationToken cancellation);
 
-    /// <inheritdoc cref="DownloadedModelImporter.FreeStrayDataAsync"/>
-    Task FreeStrayDataAsync(Hash256 model);
+    /// <inheritdoc cref="ReplacedTrashCleaner.FreeSpaceAsync"/>
+    Task<bool> FreeSpaceAsync(Guid donation, long bytes);
 
     /// <inheritdoc cref="IdenticalFileFinder.GetHeldFiles"/>
     ILookup<string, string> GetHeldFiles(Guid donation);
@@ -53,7 +55,7 @@ public interface IReplicaOperations
 internal sealed class ReplicaOperations(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, OwnerDeadlines deadlines,
     DownloadedModelImporter importer, IdenticalFileFinder identical, ReplicaRescanRunner rescans,
-    DonatedSpaceReclaimer reclaimer, ErasureGate gate) : IReplicaOperations
+    DonatedSpaceReclaimer reclaimer, ErasureGate gate, ReplacedTrashCleaner trash) : IReplicaOperations
 {
     public ImmutableArray<string> DeadlinePreview => reclaimer.DeadlinePreview;
 
@@ -95,10 +97,12 @@ internal sealed class ReplicaOperations(
     public Task<bool> DropDownloadedFileAsync(string path, string sha256, CancellationToken cancellation) =>
         gate.DropDownloadedFileAsync(path, sha256, cancellation);
 
-    public Task ImportAsync(ModelContent content, Guid donation, string folder, CancellationToken cancellation) =>
-        importer.ImportAsync(content, donation, folder, cancellation);
+    public Task ImportAsync(
+        ModelContent content, Guid donation, string folder, SliceSet slices, CancellationToken cancellation) =>
+        importer.ImportAsync(content, donation, folder, slices, cancellation);
 
-    public Task FreeStrayDataAsync(Hash256 model) => importer.FreeStrayDataAsync(model);
+    public Task<bool> FreeSpaceAsync(Guid donation, long bytes) =>
+        queue.InvokeAsync(stopping => trash.FreeSpaceAsync(donation, bytes, stopping));
 
     public ILookup<string, string> GetHeldFiles(Guid donation) => identical.GetHeldFiles(donation);
 

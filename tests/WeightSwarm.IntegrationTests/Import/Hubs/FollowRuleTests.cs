@@ -31,7 +31,6 @@ public sealed class FollowRuleTests
         Assert.Equal(
             "gated=gated good-GGUF=excluded good=ready half=incomplete large=size nc=licence", Describe(preview));
         Assert.Equal(2 * ShardBytes + 791, preview.GetProperty("preview").GetProperty("lacking_bytes").GetInt32());
-        Assert.Equal(25_000_000, preview.GetProperty("preview").GetProperty("reserved_space_bytes").GetInt32());
         // The preview reads configurations for their dependencies, and nothing else.
         var downloads = hub.Log.Where(line => line.StartsWith("signed ", StringComparison.Ordinal));
         Assert.Equal(["config.json"], downloads.Select(line => line.Split(' ')[1]).Distinct());

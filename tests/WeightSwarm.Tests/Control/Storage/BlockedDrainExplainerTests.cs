@@ -3,7 +3,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
@@ -57,18 +56,6 @@ public sealed class BlockedDrainExplainerTests
     [Fact]
     public void Invite_IsNotSuggested_WhileAMemberCouldHelp() => Assert.DoesNotContain(
         "weightswarm invite", Explain(CreateSwarm(1).Node(2, free: 0).SeenBy(1)), StringComparison.Ordinal);
-
-    [Fact]
-    public void FollowedModel_NamesTheMemberThatCouldHelp()
-    {
-        var view = CreateSwarm(1).Node(2, free: 0).SeenBy(1);
-        var blocked = ModelBlockingDrain.Find(view, ModelBlockingDrain.ListDonated(view), SwarmFixture.Now);
-
-        var advice = FollowedHandoverExplainer.Explain(new(view, SwarmFixture.Now, blocked), new AdviceContext()).Text;
-
-        Assert.Contains("Ask whoever runs", advice, StringComparison.Ordinal);
-        Assert.DoesNotContain("weightswarm invite", advice, StringComparison.Ordinal);
-    }
 
     [Theory]
     [InlineData(true, 2)]

@@ -18,7 +18,7 @@ public sealed class DependencyReserveTests
     [Theory]
     [InlineData(FollowCode.Budget, "kept for new releases")]
     [InlineData(FollowCode.CuratorBudget, "kept for new releases")]
-    [InlineData(FollowCode.NoRoom, "that this node can use for a dependency")]
+    [InlineData(FollowCode.NoRoom, "that is free in the network")]
     public void BaseOfARelease_LeavesTheReserve_AndIsReported(FollowCode limit, string reason)
     {
         var follower = Plan(limit, CreateBase(Limit - Reserve + 1));
@@ -79,8 +79,7 @@ public sealed class DependencyReserveTests
             Scope = "",
             CuratorBytes = limit == FollowCode.CuratorBudget ? Limit : long.MaxValue,
             CuratorReservedBytes = Reserve,
-            LargestDownloadBytes = limit == FollowCode.NoRoom ? Limit : long.MaxValue,
-            ReservedSpaceBytes = Reserve,
+            LargestDownloadBytes = limit == FollowCode.NoRoom ? Limit - Reserve : long.MaxValue,
         });
         return follower;
     }

@@ -86,7 +86,7 @@ public sealed class FollowPlanTests
     }
 
     [Fact]
-    public void Backfill_LeavesAQuarterOfTheBudgetAndTheDisk_ToNewReleases()
+    public void Backfill_LeavesAQuarterOfTheBudgetToNewReleases_AndNeedsRoomOnlyInTheNetwork()
     {
         // The likes are far enough apart to decide the order.
         ListedRepository[] old = [Listed("a", 1_000_000_000), Listed("b", 1_000_000), Listed("large")];
@@ -97,13 +97,14 @@ public sealed class FollowPlanTests
                 {
                     Network = "network",
                     Scope = "",
-                    LargestDownloadBytes = disk,
-                    ReservedSpaceBytes = disk / 4,
+                    LargestDownloadBytes = 0,
+                    NetworkFreeBytes = disk,
                 })
             .Decisions.Select(one => $"{one.Repository.Name[4..]}={one.Code?.ToName()}"));
 
         Assert.Equal("new=ready a=ready b=budget large=budget", Describe(budget: 400, disk: 1_000));
-        Assert.Equal("new=ready a=ready b=ready large=no-room", Describe(budget: 0, disk: 200));
+        Assert.Equal("new=ready a=ready b=ready large=ready", Describe(budget: 0, disk: 160));
+        Assert.Equal("new=no-room a=ready b=ready large=no-room", Describe(budget: 0, disk: 159));
     }
 
     [Fact]

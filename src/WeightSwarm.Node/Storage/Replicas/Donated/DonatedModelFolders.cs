@@ -48,46 +48,36 @@ internal sealed class DonatedModelFolders(
         }
     }
 
-    /// <summary>Makes a complete, hashed and flushed download the model's subfolder. It must not be loaded.</summary>
+    /// <summary>
+    /// Makes a hashed and flushed download, which has the given slices, the model's subfolder. The model must not be
+    /// loaded. Unless the download is complete, an existing subfolder stays as it is.
+    /// </summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task ImportAsync(
-        ModelContent content, string source, Donation donation, CancellationToken stopping)
+        ModelContent content, string source, SliceSet slices, Donation donation, CancellationToken stopping)
     {
-        var donations = ledger.GetStatus().Select(status => status.Donation).ToList();
-        var download = await donation.Disk.RunAsync(
-            () => new SpanningDownload(content, source, donations), Disk.SlowSeconds);
-        var layout = ModelDiskLayout.Create(content, ledger.SplitsDownloads(donation.Id));
-        // All at first, because placing the download may move its files.
-        foreach (var each in download.Donations)
+        var (entry, key) = (content.Entry, GetKey(content, donation));
+        var (folder, isComplete) = (key.Folder, slices.Count == entry.Slices);
+        if (isComplete)
         {
-            var key = GetKey(content, each);
             var suspect = store.Scrubs.ListSuspect(key);
-            await gate.ClearForDownloadAsync(content, each, source);
+            await gate.ClearForDownloadAsync(content, donation, source);
             foreach (var slice in suspect) tracker.ClearSuspect(key, slice);
         }
-        if (download.IsOnlyIn(donation))
-            await ImportAsync(
-                content, donation, SliceSet.All(content.Entry.Slices).Slices,
-                folder => DownloadedFileMover.Place(source, folder, content.Metainfo, layout), stopping);
-        else
-            foreach (var each in download.Donations)
-                await ImportAsync(
-                    content, each, download.GetSlices(each), folder => download.Place(each, folder), stopping);
-    }
-
-    private async Task ImportAsync(
-        ModelContent content, Donation donation, IEnumerable<int> slices, Action<string> place,
-        CancellationToken stopping)
-    {
-        var entry = content.Entry;
-        var key = GetKey(content, donation);
-        var folder = key.Folder;
+        else if (await donation.Disk.RunAsync(() => DiskFiles.FolderExists(folder))) return;
+        var layout = ModelDiskLayout.Create(content, ledger.SplitsDownloads(donation.Id));
         tracker.SaveEntry(entry);
-        await donation.Disk.RunAsync(() => place(folder), Disk.NoLimit);
+        await donation.Disk.RunAsync(
+            () =>
+            {
+                if (isComplete) DownloadedFileMover.Place(source, folder, content.Metainfo, layout);
+                else DownloadedFileMover.Link(source, folder, content, slices);
+            },
+            Disk.NoLimit);
         await OnCreatedAsync(content, donation.Id, folder, stopping);
         store.Models.Add(key, donation.Id, []);
         store.Unshared.Remove(entry.ModelId);
-        foreach (var slice in slices) store.Models.MarkSliceVerified(key, slice);
+        foreach (var slice in slices.Slices) store.Models.MarkSliceVerified(key, slice);
         ledger.Rollbacks.MarkChanged(donation.Id);
     }
 

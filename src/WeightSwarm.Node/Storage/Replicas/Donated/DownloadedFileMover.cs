@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Donations;
@@ -6,7 +7,7 @@ using WeightSwarm.Platform.Disks;
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
-/// Moves a fully downloaded model into a donated folder with one rename. If that folder stores one file per slice, the
+/// Moves a downloaded model into a donated folder with one rename. If that folder stores one file per slice, the
 /// files are split slice by slice, which needs extra space for only one slice.
 /// </summary>
 internal static class DownloadedFileMover
@@ -29,6 +30,26 @@ internal static class DownloadedFileMover
             foreach (var file in metainfo.Files) SplitFile(file, from, destination, layout, metainfo.PieceLength);
             ScratchFiles.DeleteFolder(from);
         }
+        DiskFiles.FlushFolder(folder);
+        DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
+    }
+
+    /// <summary>
+    /// Durably creates the model's save folder with the files that have some slices. The download stays intact where
+    /// hard links are supported, so a crash does not cost its files.
+    /// </summary>
+    public static void Link(string from, string folder, ModelContent content, SliceSet slices)
+    {
+        foreach (var file in content.Metainfo.Files)
+        {
+            if (file.Bytes > 0 && !content.Entry.GetSlices(file.FirstPiece, file.Pieces).Any(slices.Contains)) continue;
+            var source = Path.Combine(from, file.Path);
+            var target = Path.Combine(folder, content.Metainfo.Name, file.Path);
+            DiskFiles.CreateFolder(Path.GetDirectoryName(target)!);
+            if (!DiskFiles.TryHardLink(source, target, file.Bytes)) ScratchFiles.Move(source, target);
+        }
+        foreach (var each in DiskFiles.ListFolders(folder, "*", SearchOption.AllDirectories))
+            DiskFiles.FlushFolder(each);
         DiskFiles.FlushFolder(folder);
         DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
     }

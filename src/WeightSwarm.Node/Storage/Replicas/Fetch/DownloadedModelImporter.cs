@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
@@ -16,11 +17,12 @@ internal sealed class DownloadedModelImporter(
     DonatedReplicaLoader loader, ReplicaWorkQueue queue, ErasureGate gate, OwnerDeadlines deadlines)
 {
     /// <summary>
-    /// Stores a complete and hashed download, or drops it if an intact copy is already stored. Not for the replica
-    /// loop.
+    /// Stores the slices that a hashed download has, or drops it if an intact copy is already stored. Not for the
+    /// replica loop.
     /// </summary>
     /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
-    public async Task ImportAsync(ModelContent content, Guid donation, string folder, CancellationToken cancellation)
+    public async Task ImportAsync(
+        ModelContent content, Guid donation, string folder, SliceSet slices, CancellationToken cancellation)
     {
         var model = content.Entry.ModelId;
         var stored = await queue.InvokeAsync(_ =>
@@ -28,12 +30,14 @@ internal sealed class DownloadedModelImporter(
             deadlines.Exempt(model);
             return Task.FromResult(table.Models.GetValueOrDefault(model));
         });
+        // Only a complete download can replace what is stored.
+        if (stored is not null && slices.Count < content.Entry.Slices) return;
         if (stored is not null && ledger.GetStatus(donation) is { IsWritable: true } status
             && await gate.DropDownloadAsync(stored, status.Donation, folder, cancellation)) return;
-        await queue.IngestAsync(content, donation, folder);
+        await queue.IngestAsync(content, donation, folder, slices);
     }
 
-    /// <summary>Moves a download to the model's folder and serves it. It must be complete and already hashed.</summary>
+    /// <summary>Moves a download to the model's folder and serves it. It must be hashed already.</summary>
     /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
     public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadedFilesRequest request, CancellationToken stopping)
     {
@@ -41,15 +45,7 @@ internal sealed class DownloadedModelImporter(
         if (ledger.GetStatus(request.Donation) is not { State: not DonationState.Away } status)
             throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
         await torrents.UnloadAsync(entry.ModelId, stopping);
-        await folders.ImportAsync(content, request.Folder, status.Donation, stopping);
+        await folders.ImportAsync(content, request.Folder, request.Slices, status.Donation, stopping);
         await loader.LoadAsync(content, stopping);
     }
-
-    /// <summary>Lets the ends of files be freed that an import copied to another folder to unite a slice.</summary>
-    public Task FreeStrayDataAsync(Hash256 model) => queue.InvokeAsync(_ =>
-    {
-        foreach (var (replica, folder) in table.FindFolders((_, folder) => folder.Key.Model == model))
-            folder.LeftByOthers.UnionWith(replica.Held.Slices.Where(slice => replica.GetFolder(slice) != folder));
-        return Task.FromResult(true);
-    });
 }

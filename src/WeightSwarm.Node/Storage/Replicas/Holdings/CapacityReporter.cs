@@ -44,15 +44,12 @@ internal sealed class CapacityReporter(
             .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => !c.Reserved.IsEmpty)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => c.Reserved.Except(c.Prefetching));
-        var offered = donations.Select(
-            d => Math.Max(0, available[d.Donation.Id] - ledger.Intake.GetKeptBytes(d.Donation))).ToList();
         // Report no space while paused, so that peers do not wait for this node's turn.
-        var free = gate.Fetches.IsPaused ? 0 : offered.Sum();
+        var free = gate.Fetches.IsPaused ? 0 : available.Values.Sum();
         swarm.Post(new CoreInput.CapacityChanged(largest, free, ledger.DonatedBytes)
         {
             AvailableByModel = constrained,
             Reserved = reserved,
-            IntakeBytes = largest - offered.DefaultIfEmpty(0).Max(),
             IsPaused = gate.Fetches.IsPaused,
             WithdrawnBytes = WithdrawnCopy.List(table, store).Sum(copy => copy.Bytes),
         });

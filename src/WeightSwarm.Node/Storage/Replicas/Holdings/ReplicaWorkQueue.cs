@@ -33,8 +33,8 @@ public sealed class ReplicaWorkQueue
         ModelContent Content, string SourceFolder, ImmutableArray<UserFileFingerprint> Files, SliceSet Slices)
         : WorkItem;
 
-    internal sealed record ImportDownloadedFilesRequest(ModelContent Content, Guid Donation, string Folder)
-        : WorkItem;
+    internal sealed record ImportDownloadedFilesRequest(
+        ModelContent Content, Guid Donation, string Folder, SliceSet Slices) : WorkItem;
 
     internal sealed record ReconcileReplicasRequest : WorkItem;
 
@@ -86,12 +86,12 @@ public sealed class ReplicaWorkQueue
         new SeedUserFilesRequest(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices)));
 
     /// <summary>
-    /// Moves a complete model to its final place within a donated folder and starts serving it. Every byte in
-    /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
+    /// Moves a download to its final place within a donated folder and starts serving it. Every byte of the
+    /// <paramref name="slices"/> must have been hashed and flushed. Completes once the model is loaded into the
     /// torrent engine and recorded in the database.
     /// </summary>
-    internal Task IngestAsync(ModelContent content, Guid donation, string folder) =>
-        RunAsync(new ImportDownloadedFilesRequest(content, donation, folder));
+    internal Task IngestAsync(ModelContent content, Guid donation, string folder, SliceSet slices) =>
+        RunAsync(new ImportDownloadedFilesRequest(content, donation, folder, slices));
 
     /// <summary>
     /// Updates which local models are open and seeded, to match the database and the current network's catalogue. This

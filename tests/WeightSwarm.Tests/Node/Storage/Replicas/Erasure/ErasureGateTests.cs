@@ -46,8 +46,8 @@ public sealed class ErasureGateTests : IAsyncLifetime
         var before = FileMetadata.Read(_rig.GetFilePath("a"))!.Inode;
         ScrubbedModel.Write(Download);
 
-        await _rig.Get<DownloadedModelImporter>()
-            .ImportAsync(_rig.Content, _rig.Donation.Id, Download, CancellationToken.None);
+        await _rig.Get<DownloadedModelImporter>().ImportAsync(
+            _rig.Content, _rig.Donation.Id, Download, SliceSet.All(_rig.Content.Entry.Slices), CancellationToken.None);
 
         _rig.AssertIntact();
         Assert.Equal(hasRotted, before != FileMetadata.Read(_rig.GetFilePath("a"))!.Inode);

@@ -1,13 +1,12 @@
 using System.Text.Json.Nodes;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 
 /// <summary>A curator with a small disk follows a lab.</summary>
-public sealed class FollowIntakeTests
+public sealed class FollowSpaceTests
 {
     private const int DonatedBytes = 8 * ModelFolder.MiB;
     private const StringComparison Ordinal = StringComparison.Ordinal;
@@ -58,34 +57,23 @@ public sealed class FollowIntakeTests
     }
 
     [Fact]
-    public async Task TooFewNodes_StallsWithAWorkingRemedy_AndKeepsPinnedAndHandAddedModels()
+    public async Task CuratorWithAFullDonation_AddsANewRelease_AndGivesUpNothing()
     {
-        await using var swarm = await StartAsync(nodes: 3, copies: 5);
-        var (own, pinned) = (CreateModel(swarm, "own"), CreateModel(swarm, "pinned") with { Likes = 99 });
-        await using var hub = await HubUnderTest.StartAsync(own, pinned);
-        await swarm[0].AskAsync("add", own.Name, "--hub", hub.Url);
+        await using var swarm = await StartAsync(nodes: 2, copies: 2);
+        var own = CreateModel(swarm, "own", shards: 7);
+        await using var hub = await HubUnderTest.StartAsync(own);
         await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url, "--yes");
+        await swarm.WaitForCopiesAsync(swarm[0], own.Name, 2);
+        var release = CreateModel(swarm, "release", shards: 12);
+
+        await CommitAsync(swarm, hub, release);
+        await swarm.WaitForCopiesAsync(swarm[0], release.Name, 1);
+
+        hub.Remove(release.Name);
+        await swarm[0].AskAsync("restore", release.Name, swarm.At("restored"));
+        ModelFolder.AssertSame(release.Folder, swarm.At("restored"));
+        Assert.DoesNotContain("to the trash", swarm[0].Log, Ordinal);
         await WaitForModelsAsync(swarm, 2);
-        await swarm[0].AskAsync("pin", pinned.Name);
-        for (var i = 0; i < 3; i++) await CommitAsync(swarm, hub, CreateModel(swarm, $"new{i}"));
-
-        await WaitForProblemAsync(swarm, "--copies 2`");
-        Assert.DoesNotContain("to the trash", swarm[0].Log, Ordinal);
-        // The backup follows a change by a time that grows with the disk's latency.
-        await swarm.UntilAsync(() => Task.FromResult(BackupHasPin(swarm[0])), "the pin in the database's backup");
-        await swarm[0].KillAsync();
-        foreach (var suffix in new[] { "", "-wal", "-shm" })
-            File.Delete(Path.Combine(swarm[0].State, NodeStore.DatabaseName + suffix));
-        await swarm[0].RestartAsync();
-        await WaitForProblemAsync(swarm, "--copies 2`");
-        await swarm[2].KillAsync();
-        await swarm[0].AskAsync("network", "set", "--copies", "2");
-        await WaitForProblemAsync(swarm, "2 copies must remain on other nodes");
-        Assert.DoesNotContain("to the trash", swarm[0].Log, Ordinal);
-        await swarm[2].RestartAsync();
-
-        await WaitForModelsAsync(swarm, 5);
-        Assert.DoesNotMatch("lab/(own|pinned): moved slice", swarm[0].Log);
     }
 
     [Fact]
@@ -156,16 +144,6 @@ public sealed class FollowIntakeTests
         var swarm = await Swarm.StartAsync(nodes, copies);
         for (var node = 0; node < nodes; node++) await swarm.DonateAsync(node, node == 0 ? $"{DonatedBytes}B" : "99MB");
         return swarm;
-    }
-
-    private static bool BackupHasPin(DaemonProcess node)
-    {
-        using var copy = new WorkFolder();
-        var backup = Path.Combine(node.State, NodeStore.DatabaseName + CorruptDatabaseRecovery.CopySuffix);
-        if (!File.Exists(backup)) return false;
-        File.Copy(backup, copy.At(NodeStore.DatabaseName));
-        using var database = Database.Open(copy.At(NodeStore.DatabaseName));
-        return !new PinnedModelStore(database).List().IsEmpty;
     }
 
     private HubRepository CreateModel(Swarm swarm, string name, int shards = 2) =>
