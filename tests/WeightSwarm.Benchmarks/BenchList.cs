@@ -67,7 +67,7 @@ internal static class BenchList
             {Json}
             """, DhtBench.Run),
         ["download"] = new("`add ORG/MODEL` of files that exceed the page cache, compared with aria2", $"""
-              --bytes SIZE      model size; the folder needs three times as much (512M)
+              --bytes SIZE      model size; the folder needs four times as much (512M)
               --shards N        weight files, of at most 1G each (1)
               --mbit N          speed of the mock hub, in Mbit/s (100)
               --latency MS      delay of each of its responses (50)
