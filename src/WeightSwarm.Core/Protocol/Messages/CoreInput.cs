@@ -116,12 +116,6 @@ public abstract record CoreInput
         /// <summary>Whether transfers are paused. A paused node fetches nothing, however much space it has.</summary>
         public bool IsPaused { get; init; }
 
-        /// <summary>
-        /// How many of the <see cref="AvailableBytes"/> are kept for this node's own downloads. Only pinned slices and
-        /// those that depend on one replica may use them. They are not part of <see cref="FreeBytes"/>.
-        /// </summary>
-        public long IntakeBytes { get; init; }
-
         /// <summary>The donated space that the owner could free by deleting withdrawn models, in bytes.</summary>
         public long WithdrawnBytes { get; init; }
     }

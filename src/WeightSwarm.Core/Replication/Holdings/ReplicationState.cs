@@ -76,7 +76,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         var hasResumed = Space.IsPaused && !space.IsPaused;
         HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || hasResumed;
-        if (space.FreeBytes + space.IntakeBytes > Space.FreeBytes + Space.IntakeBytes) SpaceGains++;
+        if (space.FreeBytes > Space.FreeBytes) SpaceGains++;
         Space = space;
     }
 
@@ -175,8 +175,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         return new LocalPlannerInput
         {
             FreeBytes = FreeBytes,
-            OtherVolumesBytes = Math.Max(0, Space.FreeBytes - Space.AvailableBytes + Space.IntakeBytes),
-            IntakeBytes = Space.IntakeBytes,
+            OtherVolumesBytes = Math.Max(0, Space.FreeBytes - Space.AvailableBytes),
             FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
             Fetching = FetchingSlices,

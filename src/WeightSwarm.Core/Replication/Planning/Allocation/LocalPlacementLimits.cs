@@ -8,9 +8,6 @@ internal sealed record LocalPlacementLimits
     /// <summary>This node's exact free space in bytes; null to use the rounded figure that it has published.</summary>
     public long? FreeBytes { get; init; }
 
-    /// <summary>Further bytes that only slices which depend on one replica may use.</summary>
-    public long IntakeBytes { get; init; }
-
     /// <summary>
     /// Whether the space of an untrusted node counts only for the models that it has started to copy. Anyone can create
     /// such nodes, and their false space would keep the others from making room.

@@ -15,11 +15,10 @@ internal sealed class NetworkFreeSpace
     private readonly PlannerNodeTable _nodes;
     private readonly long[] _free, _hidden, _freeing;
     private readonly SortedSet<Hash256> _beneficiaries;
-    private long _intake;
 
     public NetworkFreeSpace(PlannerNodeTable nodes, LocalPlacementLimits limits)
     {
-        (_nodes, _intake) = (nodes, limits.IntakeBytes);
+        _nodes = nodes;
         _free = Array.ConvertAll(nodes.Nodes, node => node.FreeBytes);
         _hidden = Array.ConvertAll(_free, bytes => AdvertisedDiskSizeRounder.GetUpperBound(bytes) - bytes);
         _freeing = new long[nodes.Count];
@@ -30,7 +29,7 @@ internal sealed class NetworkFreeSpace
     }
 
     /// <summary>The space that this node has now, and that no copy has been given.</summary>
-    public long OwnBytes => _nodes.Self < 0 ? 0 : Math.Max(0, _free[_nodes.Self]) + _intake;
+    public long OwnBytes => _nodes.Self < 0 ? 0 : Math.Max(0, _free[_nodes.Self]);
 
     /// <summary>Returns the space that a copy may use, with or without what is yet to be freed.</summary>
     public long[] GetRoom(NextCopy copy, bool withFreeing)
@@ -40,8 +39,6 @@ internal sealed class NetworkFreeSpace
         for (var node = 0; node < room.Length; node++)
             if (IsAvailable(node, isBegun))
                 room[node] = _free[node] + (isBegun ? _hidden[node] : 0) + (withFreeing ? _freeing[node] : 0);
-        var isExposed = copy.Model.Runs.Exists(run => run.Replicas.Tally.Placed.IsExposed && run.Takers.IsEmpty);
-        if (isExposed && _nodes.Self >= 0 && IsAvailable(_nodes.Self, isBegun)) room[_nodes.Self] += _intake;
         return room;
     }
 
@@ -77,10 +74,8 @@ internal sealed class NetworkFreeSpace
         foreach (var (node, bytes) in placement.Used)
         {
             var later = withFreeing ? Math.Min(bytes, _freeing[node]) : 0;
-            var intake = node == _nodes.Self ? Math.Clamp(bytes - later - _free[node], 0, _intake) : 0;
             _freeing[node] -= later;
-            _intake -= intake;
-            _free[node] -= bytes - later - intake;
+            _free[node] -= bytes - later;
             awaited += later;
         }
         return awaited;

@@ -15,11 +15,9 @@ internal sealed record LocalPlannerInput
     /// </summary>
     public required long FreeBytes { get; init; }
 
-    /// <summary>Bytes that are free on the other volumes, and not kept for this node's own downloads.</summary>
+    /// <summary>Bytes that are free on the other volumes.</summary>
     public long OtherVolumesBytes { get; init; }
 
-    /// <summary>How many of the <see cref="FreeBytes"/> are kept for this node's own downloads.</summary>
-    public long IntakeBytes { get; init; }
     /// <summary>
     /// Overrides of <see cref="FreeBytes"/>, by model id, for models that cannot use all of this node's free space.
     /// </summary>

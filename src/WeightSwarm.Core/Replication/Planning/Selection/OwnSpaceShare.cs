@@ -23,11 +23,9 @@ internal sealed class OwnSpaceShare
     {
         _self = nodes.Self;
         if (_self < 0 || models.Count == 0) return;
-        var intakeBytes = Math.Min(own.IntakeBytes, own.FreeBytes);
         var limits = new LocalPlacementLimits
         {
-            FreeBytes = own.IsPaused ? 0 : own.FreeBytes - intakeBytes + own.OtherVolumesBytes,
-            IntakeBytes = intakeBytes,
+            FreeBytes = own.IsPaused ? 0 : own.FreeBytes + own.OtherVolumesBytes,
             DoubtsUntrustedNodes = true,
             Refused = [.. own.FreeBytesByModel.Where(model => model.Value == 0).Select(model => model.Key)],
             Origins = own.Origins,

@@ -55,8 +55,7 @@ internal sealed class SliceFetchScheduler(
     /// replicas; 0 if space is scarce.
     /// </summary>
     public long SpareBytes => _spaceIsScarce ? 0
-        : (long)Int128.Max(
-            0, _freeBytes - own.IntakeBytes - Int128.Max(_reserved + _reservedInLevel, _reservations.ReservedBytes));
+        : (long)Int128.Max(0, _freeBytes - Int128.Max(_reserved + _reservedInLevel, _reservations.ReservedBytes));
 
     /// <summary>Returns one plan step per under-replicated model slice, in order of repair priority.</summary>
     public List<ReplicationPlanStep> Decide(List<ReplicaDeficit> deficits)
@@ -84,7 +83,7 @@ internal sealed class SliceFetchScheduler(
     /// <see cref="Decide(List{ReplicaDeficit})"/>. If space is scarce, it is unknown which slices this node will keep.
     /// </summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> SelectPrefetches(IReadOnlySet<Hash256> running) =>
-        PrefetchSelector.Select(_spaceIsScarce ? [] : _queued, running, _freeBytes - own.IntakeBytes);
+        PrefetchSelector.Select(_spaceIsScarce ? [] : _queued, running, _freeBytes);
 
     private bool IsSpaceScarce(List<ReplicaDeficit> deficits)
     {
@@ -116,9 +115,6 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, deficit.Obstacle);
         if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
             return WaitForSpace(deficit, DescribeNoSpace(deficit));
-        if (_freeBytes - own.IntakeBytes < deficit.Bytes && !MayUseIntakeSpace(deficit))
-            return CreateStep(
-                ReplicationPlanAction.Blocked, deficit, 0, "the free space is kept for models that this node adds");
         if (deficit.Share?.Shortage is { } shortage) return WaitForSpace(deficit, shortage);
         if (FindHoldReason(deficit.Urgency) is { } gate)
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, gate);
@@ -133,14 +129,6 @@ internal sealed class SliceFetchScheduler(
             StillWaiting[key] = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
                 .WithObservation(deficit.Urgency, SliceFetchWaitState.LastSlot, 0, nodes.Now.MonotonicMs);
         return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, reason);
-    }
-
-    // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
-    private static bool MayUseIntakeSpace(ReplicaDeficit deficit)
-    {
-        if (deficit.NewBytes == 0) return true;
-        if (!deficit.Tally.Placed.IsExposed) return false;
-        return deficit.Candidates.Others == 0 || !IsFirstCopying(deficit);
     }
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
