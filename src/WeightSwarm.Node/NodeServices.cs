@@ -105,6 +105,7 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource, VersionDiagnostics>()
         .AddSingleton<IDiagnosticSource, AuditDiagnostics>()
         .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
+        .AddSharedSource<ArrivalDiagnostics>()
         .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
         .AddSharedSource<StartupNetworkJoiner>()
         .AddSingleton<IDiagnosticSource, PauseDiagnostics>()

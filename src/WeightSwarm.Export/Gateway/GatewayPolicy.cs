@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
@@ -22,14 +22,14 @@ public sealed class GatewayPolicy(
 
     /// <summary>Returns the models that visitors may see. A view has no proposed or withdrawn models.</summary>
     public ImmutableArray<ModelView> SelectModels(SwarmSnapshot snapshot) =>
-        snapshot.View!.Models.RemoveAll(model => !IsServed(snapshot, model.Entry));
+        snapshot.View!.Models.RemoveAll(model => !IsServed(snapshot, model));
 
     /// <summary>Returns a model whose data visitors may have.</summary>
     /// <exception cref="ModelEndpointException">There is no such model, or it is not for visitors.</exception>
     internal async Task<ModelView> GetModelAsync(Hash256 id, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        if (snapshot?.View?.Find(id) is not { } model || !IsServed(snapshot, model.Entry)) throw CreateNotFound("");
+        if (snapshot?.View?.Find(id) is not { } model || !IsServed(snapshot, model)) throw CreateNotFound("");
         // A rule for a file's hash can only be checked against the manifest.
         if (hashes.MayMatch(model.Entry)) await hashes.FetchManifestsAsync([model.Entry], cancellation);
         return hashes.MayMatch(model.Entry) ? throw CreateNotFound("") : model;
@@ -51,6 +51,7 @@ public sealed class GatewayPolicy(
         StatusCodes.Status404NotFound, code,
         "this gateway has no such model or revision; the archive's site lists those that it has");
 
-    private bool IsServed(SwarmSnapshot snapshot, CatalogueEntry entry) => !snapshot.View!.Policy.IsPrivate
-        && snapshot.Declines.FindMatchingRule(entry) is null && !hashes.Match(entry).Any();
+    private bool IsServed(SwarmSnapshot snapshot, ModelView model) =>
+        !snapshot.View!.Policy.IsPrivate && !ModelArrival.IsArriving(model)
+        && snapshot.Declines.FindMatchingRule(model.Entry) is null && !hashes.Match(model.Entry).Any();
 }

@@ -12,6 +12,8 @@ internal sealed class EntryRedactor(IReadOnlySet<string> memberHosts)
 {
     public CatalogueEntry Redact(CatalogueEntry entry) => entry with
     {
+        // A network that mirrors the entry gets all of the files first.
+        IsArriving = false,
         Origin = IsPublicUrl(entry.Origin) ? entry.Origin : "",
         Source = entry.IsDataset ? DatasetName.ToSource(entry.Repository)!
             : IsPublicUrl(entry.Source) ? entry.Source : GetOllamaName(entry),

@@ -76,6 +76,8 @@ internal static class SiteListing
 
     internal static List<ListedModel> Create(PeerReachability reach, EntryRedactor redactor, bool isCaughtUp)
     {
+        // Visitors could not download all of an arriving model.
+        reach = reach.WithView(reach.View with { Models = reach.View.Models.RemoveAll(ModelArrival.IsArriving) });
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var isStarting = !isCaughtUp && reach.AwakeMs < view.Policy.Timings.StartupQuietMs;
         // A new model's entry can also arrive before the records of its holders.

@@ -7,6 +7,8 @@ public enum ModelLossRisk
     Safe,
     /// <summary>At least one model slice has fewer replicas than its target.</summary>
     Thin,
+    /// <summary>The model is new, and nodes have yet to fetch some of its slices from its origin.</summary>
+    Arriving,
     /// <summary>At least one model slice has half of its target number of replicas, or fewer.</summary>
     Endangered,
     /// <summary>
@@ -25,8 +27,8 @@ public enum ModelLossRisk
 /// <summary>What every command and page means by a risk. Null stands for a model without a known rating.</summary>
 public static class ModelLossRisks
 {
-    /// <summary>Whether a model is at risk, which a thin one is not.</summary>
-    public static bool IsAtRisk(this ModelLossRisk? risk) => risk > ModelLossRisk.Thin;
+    /// <summary>Whether a model is at risk, which a thin or arriving one is not.</summary>
+    public static bool IsAtRisk(this ModelLossRisk? risk) => risk > ModelLossRisk.Arriving;
 
     /// <summary>Sorts from lost to safe, with unrated models last.</summary>
     public static IOrderedEnumerable<T> OrderByRisk<T>(this IEnumerable<T> models, Func<T, ModelLossRisk?> getRisk) =>

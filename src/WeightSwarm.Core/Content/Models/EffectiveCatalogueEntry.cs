@@ -33,7 +33,8 @@ internal sealed record EffectiveCatalogueEntry(CatalogueEntry Entry, NodeId Auth
         var aliases = active.Where(e => e.Entry.Model == active[0].Entry.Model && e.Entry.Aliases != ModelAliases.None)
             .Aggregate(ModelAliases.None, (all, e) => charter?.FindCurator(e.Author) is { } curator
                 ? all.Add(e.Entry.Aliases.LimitToScope(curator.Scope)) : all);
-        var entry = active[0].Entry with { Copies = copies, Aliases = aliases };
+        var isArriving = active.All(e => e.Entry.IsArriving);
+        var entry = active[0].Entry with { Copies = copies, Aliases = aliases, IsArriving = isArriving };
         return new(entry.WithCommits(commits), active[0].Author, changed, added);
     }
 }

@@ -35,4 +35,6 @@ public enum Findability
     Pending,
     /// <summary>The node's limit on DHT traffic leaves the name out.</summary>
     NotAnnounced,
+    /// <summary>Some of the model has yet to reach any node.</summary>
+    Arriving,
 }

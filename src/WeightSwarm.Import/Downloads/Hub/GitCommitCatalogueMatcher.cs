@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
@@ -84,8 +85,11 @@ public sealed class GitCommitCatalogueMatcher(
             var (content, _) = await contents.GetAsync(entry, cancellation);
             var isSame = content is null
                 ? HasSameSize(entry, plan.Model) : HasAll(content.Manifest, plan.Model.Files);
+            // The nodes fetch the rest of an arriving model by themselves.
+            var isArriving = ModelArrival.IsArriving(snapshot.View!.Find(entry.ModelId)!);
+            var isStored = IsAvailable(entry) && content is not null;
             if (isSame && !plan.IsPreserved)
-                plan = plan with { Known = entry.FirstCommit, IsPreserved = IsAvailable(entry) && content is not null };
+                plan = plan with { Known = entry.FirstCommit, IsPreserved = isStored || isArriving };
             else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
                 plan = plan with { Partial = plan.Partial.Add(entry) };
         }

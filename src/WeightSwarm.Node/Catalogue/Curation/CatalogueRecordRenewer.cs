@@ -1,4 +1,7 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
@@ -8,7 +11,8 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
 /// Renews the network rules, and those of this node's catalogue records that are dated in the future. On the founder's
-/// node, also removes expired curators (keys allowed to add models). Runs only while
+/// node, also removes expired curators (keys allowed to add models). Removes the mark from this node's entries once
+/// their models have arrived, so that a later loss is reported as one. Runs only while
 /// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueRecordRenewer(
@@ -26,6 +30,8 @@ internal sealed partial class CatalogueRecordRenewer(
         {
             var nowMs = snapshot.Now.UnixMs;
             if (charter.FindCurator(snapshot.Self) is { } own && !own.IsExpiredAt(nowMs)) await RenewAsync(own);
+            foreach (var entry in ListArrived(snapshot.View!, snapshot.Now))
+                await catalogue.TryAmendAsync(entry, current => current with { IsArriving = false }, stopping);
             if (!network.IsFounder) return;
             rules.OnCaughtUp();
             await RenewAsync(curator: null);
@@ -54,6 +60,14 @@ internal sealed partial class CatalogueRecordRenewer(
         {
             if (await catalogue.RenewDueAsync(curator, stopping) is > 0 and var count) LogRenewed(count);
         }
+    }
+
+    /// <summary>Lists the entries that are still marked as arriving, although every slice has a counted copy.</summary>
+    internal static IEnumerable<CatalogueEntry> ListArrived(SwarmView view, Instant now)
+    {
+        var marked = view.Models.RemoveAll(model => !model.Entry.IsArriving);
+        return marked.IsEmpty ? [] : ModelHealthReport.FromView(view with { Models = marked }, now).Models
+            .Where(health => health.Counted > 0).Select(health => health.Entry);
     }
 
     [LoggerMessage(2810, LogLevel.Information, "Re-signed {Count} catalogue records")]

@@ -64,7 +64,8 @@ public sealed class FindabilityReporter(
     private V1.FindableInfo? DescribeMembers(
         SwarmSnapshot snapshot, ModelCommit commit, Findability state, bool isSeeded)
     {
-        var isHidden = state == Findability.PrivateNetwork || commit.GetFindability() != Findability.Findable;
+        var isHidden = state is Findability.PrivateNetwork or Findability.Arriving
+            || commit.GetFindability() != Findability.Findable;
         var hasAll = isSeeded || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
         // The other holders may have left the model out for the same reason.
         if (isHidden || state == Findability.NotAnnounced || (state == Findability.Findable && hasAll)) return null;
@@ -110,6 +111,7 @@ public sealed class FindabilityReporter(
     {
         Findability.Findable => "yes, anyone can find it by name",
         Findability.PrivateNetwork => "no, because this network is private",
+        Findability.Arriving => "not until all of it has arrived",
         Findability.Proposed => "no, because it is only proposed",
         Findability.NotCatalogued => "no, because it is not in the catalogue",
         Findability.Gated => "no, because it is gated: its publisher requires a login",

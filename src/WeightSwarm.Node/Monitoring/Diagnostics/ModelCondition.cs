@@ -9,6 +9,9 @@ public enum ModelCondition
     /// <summary>There are several copies, but fewer than the target.</summary>
     BelowTarget,
 
+    /// <summary>Nodes have yet to fetch some data from the origin.</summary>
+    Arriving,
+
     /// <summary>The data is on a disk that has not been verified yet.</summary>
     Checking,
 

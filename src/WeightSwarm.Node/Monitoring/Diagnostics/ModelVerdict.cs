@@ -22,6 +22,7 @@ public sealed record ModelVerdict(
         var isShort = copies.Counted - copies.Leaving < copies.Target;
         if (risk == ModelLossRisk.Lost) return ModelCondition.Lost;
         if (risk == ModelLossRisk.Checking) return ModelCondition.Checking;
+        if (risk == ModelLossRisk.Arriving) return ModelCondition.Arriving;
         if (isDiskMissing) return ModelCondition.DiskMissing;
         if (copies.Counted == 0) return ModelCondition.Uncounted;
         if (copies.Online == 0) return ModelCondition.Offline;

@@ -25,6 +25,7 @@ public sealed class ModelVerdictEvaluator(
             && health.Unreachable.Holders.All(holder => holder.Reason == UnreachableReason.DiskMissing);
         var condition = ModelVerdict.Classify(
             health.WeightsRisk, (health.Counted, health.Online, health.Leaving, health.Target), isDiskMissing);
+        if (condition == ModelCondition.Arriving) return new(condition, "", RemedyList.None, null, HasSpareNode: false);
         var hasSlices = health.Entry.Slices > 0;
         var failure = _placement.FindFirst(model, out var failedSlice);
         var hasSpareNode = hasSlices && _placement.HasCandidate(model, health.WorstSlice);
@@ -44,7 +45,10 @@ public sealed class ModelVerdictEvaluator(
         obstacles = [.. obstacles.DistinctBy(obstacle => obstacle.Node.Id)];
         return verdict with
         {
-            Obstacle = ObstacleFormatter.Describe(reach.View, obstacles),
+            Obstacle = model.Origin.HasVanished && ModelArrival.Find(model) is { } arrival
+                ? $"it {OriginStatusMessages.Format(model, reach.View.Policy)}, and {arrival.FormatMissing()} " +
+                    "had not arrived"
+                : ObstacleFormatter.Describe(reach.View, obstacles),
             Remedies = condition == ModelCondition.Lost ? SuggestRecovery(model)
                 : _remedies.Suggest(obstacles, lacksTaker),
             LacksSpace = failure is { LacksPath: false } && obstacles.Exists(each => each.Kind == ObstacleKind.Full),

@@ -43,7 +43,7 @@ public sealed class HistoryRecorder(
         (_version, _dueMs) = (view.Version, now.MonotonicMs + swarm.Timings.StartupQuietMs);
 
         var health = ModelHealthReport.FromView(view, now);
-        var models = health.Models.RemoveAll(model => model.Entry.Slices == 0);
+        var models = health.Models.RemoveAll(model => model.Entry.Slices == 0 || model.Risk == ModelLossRisk.Arriving);
         Total = (models.Sum(model => Math.Min(model.Counted, model.Target)), models.Sum(model => model.Target));
         // A row dated by a clock that is ahead would expire all copy counts.
         if (snapshot.ClockSuspectReason is not null) return;
@@ -52,10 +52,10 @@ public sealed class HistoryRecorder(
             snapshot.GetName));
         if (!_detector.IsSettled) return;
         // A new entry can arrive before the record of its first copy, and the chart keeps each hour's minimum.
-        bool IsArriving(ModelHealth model) => model.Counted == 0
+        bool IsNew(ModelHealth model) => model.Counted == 0
             && Math.Abs(now.UnixMs - view.Find(model.Entry.ModelId)!.AddedMs) < swarm.Timings.StartupQuietMs;
         store.CopyHistory.Record(
-            models.Where(model => !IsArriving(model)).Select(model => (model.Entry.ModelId, model.Counted))
+            models.Where(model => !IsNew(model)).Select(model => (model.Entry.ModelId, model.Counted))
                 .Append((ReplicaCountHistoryStore.AllModels, Total.Copies)),
             now.UnixMs);
     }

@@ -141,7 +141,8 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
         var isNew = model.AddedMs >= _startedMs - Timings.StartupQuietMs;
         if (known is null && isNew) state.Copies = 0;
         if (health is null || (IsLearning && !isNew)) state.ClearCopies();
-        else if (health.WeightsRisk != ModelLossRisk.Checking) CompareCopies(state, health);
+        else if (health.WeightsRisk is not (ModelLossRisk.Checking or ModelLossRisk.Arriving))
+            CompareCopies(state, health);
         _states = _states.SetItem(id, state);
         return id;
     }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
@@ -64,6 +65,7 @@ public sealed class FindableModels(
         if (snapshot.View is not { Policy.IsPrivate: false }) return Findability.PrivateNetwork;
         var recorded = commit.GetFindability();
         if (recorded != Findability.Findable) return recorded;
+        if (!HasArrived(snapshot, commit.Entry)) return Findability.Arriving;
         if (!setting.IsOn) return Findability.NodeNotFindable;
         if (IsDeclined(snapshot, commit.Entry)) return Findability.Declined;
         if (!IsOffered(snapshot, commit.Entry, SelectForAnnouncing(snapshot))) return Findability.NotHeld;
@@ -122,10 +124,13 @@ public sealed class FindableModels(
     /// <summary><paramref name="isPassedOn"/> selects other members' models; it is null without a gateway.</summary>
     private bool IsOffered(SwarmSnapshot snapshot, CatalogueEntry entry, Predicate<ModelView>? isPassedOn)
     {
-        if (IsDeclined(snapshot, entry)) return false;
+        if (IsDeclined(snapshot, entry) || !HasArrived(snapshot, entry)) return false;
         if (snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 }) return true;
         return isPassedOn is not null && snapshot.View?.Find(entry.ModelId) is { } model && isPassedOn(model);
     }
+
+    private static bool HasArrived(SwarmSnapshot snapshot, CatalogueEntry entry) =>
+        snapshot.View?.Find(entry.ModelId) is not { } model || ModelArrival.Find(model) is null;
 
     private bool IsDeclined(SwarmSnapshot snapshot, CatalogueEntry entry) =>
         snapshot.Declines.FindMatchingRule(entry) is not null || declined.Match(entry).Any();

@@ -123,7 +123,8 @@ public static class DiagnosticKinds
         new("key-shared", Danger, "two nodes share one key") { IsWarning = true };
 
     /// <summary>
-    /// A model has only one copy left, or none. The message says which, and what prevents another copy.
+    /// A model has only one copy left, or none, or has stopped arriving. The message says which, and what prevents
+    /// another copy.
     /// </summary>
     public static readonly DiagnosticKind ModelAtRisk =
         new("model-at-risk", Danger, "a model is down to its last copy");

@@ -21,7 +21,7 @@ public sealed class ReleasedNamesTests
     [Fact]
     public void States_KeepTheirNames()
     {
-        AssertNames<ModelLossRisk>("safe thin endangered unreachable critical lost");
+        AssertNames<ModelLossRisk>("safe thin arriving endangered unreachable critical lost");
         AssertNames<ModelState>("active withdrawn proposed local");
         AssertNames<JobState>("running waiting done failed");
         AssertNames<OfferState>("not-offered offered refused catalogued");

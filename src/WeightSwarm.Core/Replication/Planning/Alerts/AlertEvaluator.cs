@@ -83,7 +83,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(Func<ModelView, bool>? acceptsSingleCopy = null)
     {
         var scarce = ModelHealthReport.Enumerate(reach)
-            .Where(health => health.WeightsRisk != ModelLossRisk.Checking)
+            .Where(health => health.WeightsRisk is not (ModelLossRisk.Checking or ModelLossRisk.Arriving))
             .Where(health => health.Entry.Slices > 0 && health.Expected < health.Needed).ToList();
         if (scarce.Count == 0) return [];
         RepairProgressChecker actual = new(reach, acceptsSingleCopy), usual = new(Usual, acceptsSingleCopy),

@@ -53,7 +53,7 @@ public sealed record CommitHealth(ModelView Model, CommitGroup Group, int Counte
     {
         var health = ModelHealthReport.RateWeights(reach, nodes, model with
         {
-            Entry = model.Entry with { SliceLeaves = [model.Entry.SliceLeaves.FirstOrDefault()] },
+            Entry = model.Entry with { SliceLeaves = [model.Entry.SliceLeaves.FirstOrDefault()], IsArriving = false },
             Holders = [.. model.Holders.Where(holder => group.Confirmed.Contains(holder.Node)).Select(ToOneSlice)],
             Claims = [],
         });

@@ -23,6 +23,9 @@ public sealed record ModelHealth(
     /// <summary>The risk level of the weights alone, on which any decision to copy them must be based.</summary>
     public ModelLossRisk WeightsRisk { get; } = Risk;
 
+    /// <summary>Whether every slice has a copy, even one that does not count.</summary>
+    internal bool HasWeights => WeightsRisk is not (ModelLossRisk.Arriving or >= ModelLossRisk.Checking);
+
     /// <summary>The one commit that was rated on request; null if the model was rated as a whole.</summary>
     public ModelCommit? NamedCommit { get; init; }
 
@@ -90,7 +93,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             .Select(commit => ComputeCommitHealth(reach, nodes, model, commit)).MaxBy(health => health.Risk);
     }
 
-    /// <summary>Returns the slices that make a watched model <see cref="ModelLossRisk.Lost"/>.</summary>
+    /// <summary>Returns the slices that make a watched model lost, or that have yet to arrive.</summary>
     public static SliceSet GetLostSlices(SwarmView view, Instant now, ModelView model)
     {
         var counter = new ModelReplicaCounter(new PlannerNodeTable(view, now), model);
@@ -120,7 +123,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     private static ModelHealth ComputeModelHealth(PeerReachability reach, PlannerNodeTable nodes, ModelView model)
     {
         var weights = RateWeights(reach, nodes, model);
-        if (model.Entry.Attachments.IsEmpty || weights.Risk >= ModelLossRisk.Checking) return weights;
+        if (model.Entry.Attachments.IsEmpty || !weights.HasWeights) return weights;
         var commits = CommitHealth.List(reach, nodes, model);
         var risks = commits.Where(commit => commit.Group.IsMain).Select(commit => commit.Risk);
         return weights with { Commits = commits, Risk = risks.Append(weights.Risk).Max() };
@@ -130,7 +133,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         PeerReachability reach, PlannerNodeTable nodes, ModelView model, ModelCommit commit)
     {
         var weights = RateWeights(reach, nodes, model) with { NamedCommit = commit };
-        if (weights.Risk >= ModelLossRisk.Checking) return weights;
+        if (!weights.HasWeights) return weights;
         if (CommitHealth.Find(reach, nodes, model, commit) is not { } files) return weights;
         return weights with { Commits = [files], Risk = files.Risk > weights.Risk ? files.Risk : weights.Risk };
     }
@@ -163,8 +166,9 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var (needed, unreachable) = (Math.Min(2, target), reach.Check(model));
         var lacksPath = usable < needed && expected >= needed;
         var isUnreachable = unreachable.Slices > 0 || lacksPath;
+        if (ModelArrival.IsArriving(model)) risk = ModelLossRisk.Arriving;
         // The worse levels already call for action, and say how few copies are left.
-        if (risk <= ModelLossRisk.Thin && isUnreachable) risk = ModelLossRisk.Unreachable;
+        else if (risk <= ModelLossRisk.Thin && isUnreachable) risk = ModelLossRisk.Unreachable;
         else if (risk < ModelLossRisk.Critical && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {

@@ -33,6 +33,17 @@ public sealed class NetworkChangeDetectorTests : IDisposable
     }
 
     [Fact]
+    public void ArrivingModel_IsNotRecordedAsLost()
+    {
+        var whole = CreateView(0);
+        var model = whole.Models[0] with { Entry = whole.Models[0].Entry with { IsArriving = true, Origin = "h" } };
+
+        Assert.Equal("added", Watch(whole with { Models = [model] }));
+        Assert.Equal("", Watch(whole with { Models = [model with { Holders = [] }] }));
+        Assert.Equal("lost", Watch(whole with { Models = [whole.Models[0] with { Holders = [] }] }));
+    }
+
+    [Fact]
     public void LifeOfAModel_IsRecordedOnce_AcrossRestarts()
     {
         Assert.Equal("added", Watch(CreateView(0)));
