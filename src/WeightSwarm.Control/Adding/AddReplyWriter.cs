@@ -37,7 +37,8 @@ public sealed class AddReplyWriter(
         {
             if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
         }));
-        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, result.IsPreserved, cancellation) });
+        var reply = await MapAsync(result, result.IsPreserved, isSeeded: !result.IsPreserved, cancellation);
+        await stream.FinishAsync(new AddEvent { Result = reply });
     }
 
     /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>
@@ -82,7 +83,8 @@ public sealed class AddReplyWriter(
         CancellationToken cancellation)
     {
         var result = job?.Added ?? new AddModelResult(preserved!, Existing: true, Notes: [], Paths: []);
-        var reply = await MapAsync(result, isPreserved: job is null, cancellation);
+        var isSeeded = job is not null && !result.Commit.Entry.IsArriving;
+        var reply = await MapAsync(result, isPreserved: job is null, isSeeded, cancellation);
         reply.Notes.AddRange(notes.Concat(job?.Notes.Except(notes) ?? []));
         // An earlier command may have started the job with a different number of copies.
         if (job?.Stored.Copies != options.Copies)
@@ -91,13 +93,15 @@ public sealed class AddReplyWriter(
         return reply;
     }
 
-    private async Task<AddResult> MapAsync(AddModelResult result, bool isPreserved, CancellationToken cancellation)
+    /// <summary><paramref name="isSeeded"/> means that this node has all files, which the core may not know.</summary>
+    private async Task<AddResult> MapAsync(
+        AddModelResult result, bool isPreserved, bool isSeeded, CancellationToken cancellation)
     {
         var commit = result.Commit;
         var related = result.Inspection?.WeightMetadata.Related ?? commit.Related;
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var proposals = await swarm.ListProposalsAsync(cancellation);
-        var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
+        var isHolder = isSeeded || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
         var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(commit.ModelId)?.Holders ?? [])
             .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty));
         var dependencies = new ModelDependencyMapper(snapshot.GetReachability(clock.Now), proposals, jobs.Fetching);
@@ -109,6 +113,7 @@ public sealed class AddReplyWriter(
             Existing = result.Existing,
             Preserved = isPreserved,
             Held = isPreserved ? isHolder : result.AlreadyHeld,
+            LacksParts = !isHolder,
             Proposed = result.Proposed || isProposedCommit,
             Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, commit.ModelId).Count + (isOnline ? 1 : 0)),
             Facts = result.Inspection is { } inspection
@@ -116,11 +121,13 @@ public sealed class AddReplyWriter(
             Notes = { result.Notes },
             Needed = { dependencies.Map(related).WithHub(hubs, commit.Model) },
         };
+        if (isHolder) reply.Model.Arriving = null;
+        if (reply.Model.Arriving is not null) reply.Preserved = false;
         if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
-        reply.Findable = await findability.DescribeAsync(commit, reply.Proposed, isSeeded: !isPreserved, cancellation);
+        reply.Findable = await findability.DescribeAsync(commit, reply.Proposed, isSeeded, cancellation);
         if (result.IsHubPending)
             reply.Findable = FindabilityReporter.MarkPending(reply.Findable, $"{commit.Model}@{commit.Revision}");
-        if (!isPreserved && snapshot.View is { } view)
+        if (isSeeded && snapshot.View is { } view)
             reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, commit.ModelId);
         if (reply.SpaceNeededBytes == 0 || snapshot.View is not { } members) return reply;
         reply.Obstacle = ObstacleFormatter.Describe(members, NetworkDiagnostics.ListObstacles(members, clock.Now));

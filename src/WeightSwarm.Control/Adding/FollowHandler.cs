@@ -152,10 +152,10 @@ public sealed class FollowHandler(
                 Exclude = { rule.Exclude },
             },
             Once = rule.IsOnce,
-            Preserved = (uint)plan[FollowStatus.Preserved].Count(),
+            Preserved = (uint)plan[FollowStatus.Preserved].Count(one => !IsArriving(one)),
             Queued = (uint)plan[FollowStatus.Queued].Count(),
             Skipped = (uint)plan[FollowStatus.Skipped].Count(),
-            PreservedBytes = (ulong)plan[FollowStatus.Preserved].Sum(one => one.Bytes),
+            PreservedBytes = (ulong)plan[FollowStatus.Preserved].Where(one => !IsArriving(one)).Sum(one => one.Bytes),
             QueuedBytes = (ulong)plan[FollowStatus.Queued].Sum(one => one.Bytes),
             BudgetUsedBytes = (ulong)plan.UsedBytes,
             IntakeBytesPerDay = (ulong)plan.IntakeBytes,
@@ -165,10 +165,13 @@ public sealed class FollowHandler(
         };
     }
 
+    private static bool IsArriving(FollowDecision decision) =>
+        decision is { Status: FollowStatus.Preserved, Code: FollowCode.Incomplete };
+
     private static FollowedModelInfo Map(FollowDecision decision) => new()
     {
         Name = decision.Repository.Name,
-        State = decision.Status.ToName(),
+        State = IsArriving(decision) ? ModelLossRisk.Arriving.ToName() : decision.Status.ToName(),
         Code = decision.Code?.ToName() ?? "",
         Reason = decision.Reason,
         Bytes = (ulong)decision.Bytes,

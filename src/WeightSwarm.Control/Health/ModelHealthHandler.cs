@@ -29,7 +29,7 @@ public sealed class ModelHealthHandler(
     ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
     TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
     PortForwardingAdvice ports, NetworkDiagnostics networkProblems, CheckProgress checks,
-    ChosenHubs hubs) : IControlHandler
+    ChosenHubs hubs, ArrivalDiagnostics arrivals) : IControlHandler
 {
     private const string Basis =
         "counted: the node has hashed every piece and signed a statement that it has the copy, and no audit by " +
@@ -132,14 +132,15 @@ public sealed class ModelHealthHandler(
                 info.StalledBy = DiagnosticKinds.SharedSubnet.Name;
             // One copy may be under way although no node can take the one after it.
             var mayGrow = failure is null || (failure is { LacksPath: false } && !model.Claims.IsEmpty);
-            if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
-                && (failure is null || copy.IsRunning))
+            if (health.WeightsRisk is not (ModelLossRisk.Safe or ModelLossRisk.Arriving) && mayGrow
+                && next.Estimate(model) is { } copy && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
             var dependencies =
                 health.NamedCommit is { } commit ? needed.Map(commit.Related) : needed.MapCurrent(model.Entry);
             info.Needed.AddRange(dependencies.WithHub(hubs, info.Name));
             // The estimate is about the weights, so it would understate the risk of a commit with fewer copies.
-            if (loss is not null && health.Risk != ModelLossRisk.Checking && health.Risk == health.WeightsRisk)
+            if (loss is not null && health.Risk is not (ModelLossRisk.Checking or ModelLossRisk.Arriving)
+                && health.Risk == health.WeightsRisk)
                 info.LossWithinAYear = loss.Compute(model);
             info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
                 ? RestoreHandler.MapTestRestore(drill) : null;
@@ -158,6 +159,7 @@ public sealed class ModelHealthHandler(
         else if (!reach.Others.Any() && portAdvice.Length > 0)
             Add(networkProblems.FindShortageOfNodes(reach));
         if (only is null || only.Any(reach.View.Unchecked.ContainsKey)) Add(checks.Note);
+        Add(arrivals.Check(reach, only));
         Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
         if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
             Add(SharedSubnetCheck.Check(reach.View, reach.Now, network.IsFounder));
@@ -206,6 +208,7 @@ public sealed class ModelHealthHandler(
             SlicesBelowTarget = (uint)health.SlicesBelowTarget,
             Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
             Extent = ModelReplyMapper.FormatExtent(commit),
+            Arriving = view.Find(health.Entry.ModelId) is { } model ? ModelReplyMapper.MapArrival(model) : null,
         };
     }
 

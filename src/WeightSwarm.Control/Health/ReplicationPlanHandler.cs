@@ -24,7 +24,8 @@ namespace WeightSwarm.Control.Health;
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 public sealed class ReplicationPlanHandler(
     SwarmHandle swarm, ModelReportReader reports, Clock clock, OriginRegistry webSeeds, PortForwardingAdvice ports,
-    NodeStore store, ModelLookup lookup, NetworkMembershipService network) : IControlHandler
+    NodeStore store, ModelLookup lookup, NetworkMembershipService network,
+    ModelContentProvider contents) : IControlHandler
 {
     private const string NoTaker = "no node will take a copy: ";
 
@@ -73,6 +74,11 @@ public sealed class ReplicationPlanHandler(
         var context = new AdviceContext(network.IsFounder, ports.Text, AdviceContext.Curates(report.Swarm, clock.Now));
         var awaitsHolders = store.Membership.ListRecentlyMoved().Contains(entry.ModelId);
         reply.Verdict = FindVerdict(report.Reach, model, context, awaitsHolders);
+        if (ModelArrival.Find(model) is { } arrival
+            && (await contents.GetAsync(model.Entry, cancellation)).Content is { } content)
+            reply.FilesNotArrived.AddRange(content.Metainfo.Files
+                .Where(file => model.Entry.GetSlices(file.FirstPiece, file.Pieces).Any(arrival.Missing.Contains))
+                .Select(file => file.Path));
         foreach (var slice in reply.Slices.Where(HasOwnAction))
         {
             slice.OwnReason = slice.Next;

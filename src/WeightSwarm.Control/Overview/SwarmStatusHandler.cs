@@ -53,6 +53,8 @@ public sealed class SwarmStatusHandler(
         if (snapshot.GetReachability(clock.Now) is not { } reach) return;
         AddCounts(reply, reach.View, snapshot.Held);
         reply.Unusable = LocalHoldingMapper.FindUnusable(reach, snapshot.Held);
+        reply.Arriving.AddRange(reach.View.Models.Where(ModelArrival.IsArriving)
+            .Select(model => ModelReplyMapper.MapCatalogued(snapshot, model.Entry.FirstCommit)));
         reply.SlicesFetching = (uint)snapshot.Fetching.Values.Sum(slices => slices.Count);
         reply.ModelsOnlyHere = (uint)reach.View.CountLastOnlineCopies(snapshot.Held);
         reply.ModelsLastCopies = (uint)reach.View.CountLastOnlineCopies(snapshot.Held, others: 1);

@@ -23,16 +23,18 @@ public static class LocalHoldingFormatter
         if (unusable.Unavailable > 0)
             sentences.Add($"Your data for {Plural.Format(unusable.Unavailable, "model")} is on a missing disk.");
         if (unusable.Lost > 0) sentences.Add($"You have only some of {Plural.Format(unusable.Lost, "lost model")}.");
+        if (unusable.Arriving > 0)
+            sentences.Add($"You have some of {Plural.Format(unusable.Arriving, "arriving model")}.");
         // The numbers of last copies include the remains of unusable models.
         if (alive == node.ModelsHeld) sentences.Add(LastReplicaWarningFormatter.Format(node));
         return string.Join(' ', sentences).TrimEnd();
     }
 
-    /// <summary>Counts the models that a node holds, except those that are lost or on a missing disk.</summary>
+    /// <summary>Counts the models that a node holds, unless they are lost, arriving or on a missing disk.</summary>
     public static (uint Models, ulong Bytes) CountUsable(StatusReply node)
     {
         var unusable = node.Unusable ?? new UnusableHoldings();
-        return (node.ModelsHeld - Math.Min(node.ModelsHeld, unusable.Unavailable + unusable.Lost),
+        return (node.ModelsHeld - Math.Min(node.ModelsHeld, unusable.Unavailable + unusable.Lost + unusable.Arriving),
             node.BytesHeld - Math.Min(node.BytesHeld, unusable.Bytes));
     }
 

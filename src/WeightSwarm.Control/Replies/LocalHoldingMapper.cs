@@ -23,6 +23,7 @@ internal static class LocalHoldingMapper
             if (view.Find(id) is not { } found) continue;
             if (CountUnavailable(found, view.Self) > 0) unusable.Unavailable++;
             else if (lost.Contains(id)) unusable.Lost++;
+            else if (ModelArrival.IsArriving(found)) unusable.Arriving++;
             else continue;
             var entry = found.Entry;
             unusable.Bytes += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.GetSliceBytes);

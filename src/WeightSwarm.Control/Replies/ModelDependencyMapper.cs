@@ -71,14 +71,15 @@ internal sealed class ModelDependencyMapper(
         health is { NamedCommit: null, Risk: ModelLossRisk.Lost, WeightsRisk: not ModelLossRisk.Lost }
             ? health with { Risk = ModelLossRisk.Critical } : health;
 
-    /// <summary>Ranks a revision by health: complete, then partial, then lost. Lower is better.</summary>
-    private static int GetRank(ModelHealth health) =>
-        (int)health.Risk + (health.Risk == ModelLossRisk.Lost ? 100 : IsPartial(health) ? 10 : 0);
+    /// <summary>Ranks a revision by health: complete, partial, arriving, and then lost. Lower is better.</summary>
+    private static int GetRank(ModelHealth health) => (int)health.Risk
+        + (health.Risk is ModelLossRisk.Arriving or ModelLossRisk.Lost ? 100 : IsPartial(health) ? 10 : 0);
 
     /// <summary>
-    /// Whether a model is not lost, but was added with only some of its repository's files. The revision of such a
+    /// Whether a model is stored, but was added with only some of its repository's files. The revision of such a
     /// model contains a '+'.
     /// </summary>
-    private static bool IsPartial(ModelHealth health) => health.Risk != ModelLossRisk.Lost
+    private static bool IsPartial(ModelHealth health) =>
+        health.Risk is not (ModelLossRisk.Arriving or ModelLossRisk.Lost)
         && (health.NamedCommit ?? health.Entry.FirstCommit).Revision.Contains('+', StringComparison.Ordinal);
 }

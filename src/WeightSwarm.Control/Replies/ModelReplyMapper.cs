@@ -75,10 +75,20 @@ internal static class ModelReplyMapper
             AddedMs = (ulong)(view?.AddedMs ?? 0),
             Missing = ModelMetadataReplyMapper.MapMissingFiles(commit.Entry),
             Extent = FormatExtent(commit),
+            Arriving = view is null ? null : MapArrival(view),
             Warnings = { ModelWarnings.List(commit) },
             Pinned = snapshot?.Pinned.Contains(commit.ModelId) ?? false,
         };
     }
+
+    /// <summary>Returns null unless the model is arriving.</summary>
+    public static ArrivalInfo? MapArrival(ModelView model) =>
+        ModelArrival.Find(model) is not { IsExpected: true } arrival ? null : new()
+        {
+            Bytes = (ulong)model.Entry.Bytes,
+            BytesArrived = (ulong)arrival.ArrivedBytes,
+            SlicesMissing = (uint)arrival.Missing.Count,
+        };
 
     public static V1.FileInfo Map(Core.Content.Models.ManifestFile file) => new()
     {

@@ -23,10 +23,22 @@ public static class ModelStatusText
     /// <summary>Formats the copies that count, and the target: "2 of 3 copies".</summary>
     public static string FormatCopies(ModelHealth model) => $"{model.Counted} of {model.TargetCopies} copies";
 
+    /// <summary>Formats an arriving model's state: "arriving: 120 GB of 690 GB".</summary>
+    public static string FormatArrival(ArrivalInfo arrival) => $"arriving: {FormatArrived(arrival)}";
+
+    /// <summary>Formats how much of a model has arrived: "120 GB of 690 GB".</summary>
+    public static string FormatArrived(ArrivalInfo arrival) =>
+        $"{ByteSize.FormatCompact(arrival.BytesArrived)} of {ByteSize.FormatCompact(arrival.Bytes)}";
+
+    /// <summary>Like <see cref="FormatArrived"/>, and says where the rest comes from.</summary>
+    public static string DescribeArrived(ArrivalInfo arrival) =>
+        $"{FormatArrived(arrival)}; nodes fetch the rest from the hub";
+
     /// <summary>Returns the state as a phrase: the number of copies, or the reason why none counts.</summary>
     public static string DescribeState(ModelHealth model) => model.GetCondition() switch
     {
         ModelCondition.Lost => "some of its data is lost",
+        ModelCondition.Arriving => FormatArrival(model.Arriving),
         ModelCondition.Checking => "found on a node's disks, and not verified yet",
         ModelCondition.Uncounted => "a copy exists, but does not count",
         _ => FormatCopiesAndLeaving(model),
@@ -44,7 +56,7 @@ public static class ModelStatusText
         var online = $"{model.Online} online";
         return model.GetCondition() switch
         {
-            ModelCondition.Lost or ModelCondition.Uncounted => DescribeState(model),
+            ModelCondition.Lost or ModelCondition.Uncounted or ModelCondition.Arriving => DescribeState(model),
             ModelCondition.Checking => "being checked",
             ModelCondition.DiskMissing => "only on a missing disk",
             ModelCondition.Offline => "no copy online",
@@ -149,6 +161,7 @@ public static class ModelStatusText
         {
             ModelCondition.Lost or ModelCondition.Checking or ModelCondition.Uncounted =>
                 SentenceFormatter.Capitalise(DescribeState(model)),
+            ModelCondition.Arriving => $"Arriving: {DescribeArrived(model.Arriving)}",
             ModelCondition.LastCopy => "Only one copy is left",
             ModelCondition.AtTarget when model.TargetCopies == 1 => "The target is one copy, and it exists",
             ModelCondition.AtTarget => $"The target of {model.TargetCopies} copies is met",

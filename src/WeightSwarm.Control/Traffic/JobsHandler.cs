@@ -38,7 +38,7 @@ public sealed class JobsHandler(
 
     internal async Task<JobsReply> ListAsync(CancellationToken cancellation)
     {
-        var reply = List();
+        var reply = await ListJobsAsync(cancellation);
         reply.Copies.AddRange(await ListCopiesAsync(cancellation));
         reply.CopiesElsewhere.AddRange(ListCopiesElsewhere(await swarm.GetSnapshotAsync(cancellation)));
         return reply;
@@ -46,6 +46,20 @@ public sealed class JobsHandler(
 
     /// <summary>Lists the download jobs without the copies in progress.</summary>
     public JobsReply List() => new() { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
+
+    /// <summary>Like <see cref="List"/>, and says how much has arrived of the models that jobs have added.</summary>
+    public async Task<JobsReply> ListJobsAsync(CancellationToken cancellation)
+    {
+        var reply = List();
+        foreach (var model in (await swarm.GetViewAsync(cancellation))?.Models ?? [])
+        {
+            if (ModelReplyMapper.MapArrival(model) is not { } arrival) continue;
+            foreach (var job in reply.Jobs.Where(job => job.GetState() == JobState.Done
+                && job.Model == model.Entry.Model && job.Revision == model.Entry.Revision))
+                job.Reason = $"arriving: {ModelStatusText.DescribeArrived(arrival)}";
+        }
+        return reply;
+    }
 
     /// <summary>Cancels a job and deletes its download, or forgets a finished one.</summary>
     public async Task<JobsReply> CancelAsync(CancelJobRequest request)

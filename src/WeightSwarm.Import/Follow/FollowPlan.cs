@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads.Jobs;
 
@@ -212,8 +213,12 @@ public sealed class FollowPlan
         var latest = revisions.MaxBy(model => model.AddedMs)?.Entry;
         FollowDecision Queue(FollowCode code, string reason = "") =>
             new(repository, FollowStatus.Queued, code, reason);
-        FollowDecision Keep(FollowCode? code, string reason) =>
-            new(repository, FollowStatus.Preserved, code, reason) { Bytes = latest?.Bytes ?? repository.Bytes };
+        var arrival = revisions.MaxBy(model => model.AddedMs) is { } newest ? ModelArrival.Find(newest) : null;
+        FollowDecision Keep(FollowCode? code, string reason) => arrival is { IsExpected: false }
+            ? new(repository, FollowStatus.Skipped, FollowCode.Gone, $"only {arrival.FormatArrived()} arrived")
+            : new(repository, FollowStatus.Preserved, arrival is null ? code : FollowCode.Incomplete,
+                arrival?.FormatArrived() ?? reason)
+            { Bytes = latest?.Bytes ?? repository.Bytes };
         FollowDecision Skip(FollowVerdict why) => new(
             repository, FollowStatus.Skipped, why.Code,
             why.Reason + (latest is null ? "" : listed.IsOnSite ? "; this network has lost it"

@@ -48,7 +48,7 @@ internal sealed class OverviewPage(
         {
             Members = NetworkStatusSection.ListMembers(await swarm.GetSnapshotAsync(cancellation)),
             Uploaded = await traffic.GetTotalUploadAsync(cancellation),
-            Jobs = addPage.ListJobs(),
+            Jobs = await addPage.ListJobsAsync(cancellation),
             IsTestRestoreRunning = testRestore.IsRunning,
             IsDonationUndecided = node.Donations.Count == 0 && !donation.IsDeclined,
         };

@@ -30,9 +30,9 @@ internal static class MetricDefinitions
     public static readonly MetricDefinition
         Models = new("weightswarm_models", "count", "models in the network, by risk level") { Label = "risk" },
         MinCopies = new("weightswarm_fewest_copies", "copies",
-            "lowest copy count of any part of any model"),
+            "lowest copy count of any part, except of arriving models"),
         MinOnlineCopies = new("weightswarm_fewest_online_copies", "copies",
-            "lowest count of online copies of any part of any model"),
+            "lowest count of online copies of any part, except of arriving models"),
         Nodes = new("weightswarm_nodes", "count", "other nodes in the network, online or absent") { Label = "state" },
         Peers = new("weightswarm_peers", "count", "nodes connected to this one");
 

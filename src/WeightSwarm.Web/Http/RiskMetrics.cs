@@ -32,7 +32,7 @@ internal sealed class RiskMetrics(DiagnosticResultCache diagnostics, WorkPauseGa
         var report = ModelHealthReport.Compute(reach);
         text.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
             .Select(risk => (new[] { risk.ToName() }, (long)report.Count(risk))));
-        var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
+        var models = report.Models.Where(one => one.Entry.Slices > 0 && one.Risk != ModelLossRisk.Arriving).ToList();
         if (models.Count > 0)
         {
             text.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));

@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -36,7 +37,8 @@ internal static class HealthCommand
             reply.Troubles[i] = DiagnosticReport.CompleteCommands(session, reply.Troubles[i]);
         session.Print(reply, text => new ModelHealthTextReport(reply, text.Clock).Write(text));
         // A rating that only a newer daemon knows must not pass for safe.
-        var hasRisk = reply.Models.Any(model => model.GetRisk() is null || model.GetRisk().IsAtRisk());
+        var hasRisk = reply.Models.Any(model => model.GetRisk() is null || model.GetRisk().IsAtRisk())
+            || reply.Troubles.Any(problem => problem.Name == DiagnosticKinds.ModelAtRisk.Name);
         return hasRisk ? ExitCode.ModelAtRisk : ExitCode.Ok;
     }
 }

@@ -103,10 +103,11 @@ internal static class LsCommand
             "NAME", hasRevisions ? "?REVISION" : "+REVISION", "?>SIZE", "HERE", risks is null ? "STATE" : "RISK");
         foreach (var model in reply.Models)
         {
+            var state = model.Arriving is { } arrival ? ModelStatusText.FormatArrival(arrival)
+                : risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? model.State;
             table.Add(
                 model.Name, DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
-                FormatLocalShare(text, model), MissingFilesFormatter.AppendLabel(
-                    risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? model.State, model.Missing));
+                FormatLocalShare(text, model), MissingFilesFormatter.AppendLabel(state, model.Missing));
         }
         text.Table(table);
         foreach (var model in reply.Models)

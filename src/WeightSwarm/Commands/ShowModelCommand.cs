@@ -115,6 +115,7 @@ internal static class ShowModelCommand
         text.Field("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
             : $"{MissingFilesFormatter.AppendLabel(model.State, model.Missing)}; added " +
                 $"{DisplayFormatter.FormatAge(model.AddedMs, text.Now)}");
+        if (model.Arriving is { } arrival) text.Field("Arriving", ModelStatusText.DescribeArrived(arrival));
         text.Field("ID", model.InfoHashV2);
         text.Field("ID, v1", model.InfoHashV1);
         text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -35,6 +36,9 @@ internal static class WhyCommand
             + Plural.Format(model.TargetCopies, "copy", "copies")
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
+        if (model.Arriving is { } arrival) text.Line(ModelStatusText.FormatArrival(arrival));
+        if (reply.FilesNotArrived is { Count: > 0 } files)
+            text.Line($"files that have not arrived: {SentenceFormatter.JoinFirst(files, limit ?? files.Count)}");
         foreach (var warning in model.Warnings.TakeLast(model.AlsoCovers.Count)) text.Line($"Warning: {warning}.");
         if (limit is null) WriteRuns(text, reply);
         else WriteSummary(text, reply, limit.Value);

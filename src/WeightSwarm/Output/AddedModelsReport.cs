@@ -56,6 +56,7 @@ internal static class AddedModelsReport
         var model = result.Model;
         var cautions = WeightMetadataPrinter.ListCautions(result.Facts);
         if (result is { Preserved: true, Holders: 0 }) cautions = cautions.Append("no complete copy is online");
+        if (model.Arriving is { } arrival) cautions = cautions.Append(ModelStatusText.FormatArrival(arrival));
         text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, " +
             string.Join("; ", cautions.Prepend(ByteSize.FormatCompact(model.Bytes))));
     }
@@ -68,10 +69,13 @@ internal static class AddedModelsReport
         text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}"
             + (text.ShowsDetails ? $", {Plural.Format(model.Slices, "part")}" : ""));
         text.WriteWeightMetadata(model, result.Facts);
-        text.Field(
-            text.IsTerminal ? "Stored on" : "Holders",
-            $"{Plural.Format(result.Holders, "node")} online with a complete copy"
-            + (result.Preserved && !result.Held ? "" : ", including this one"));
+        var isElsewhere = result is { LacksParts: true } or { Preserved: true, Held: false };
+        if (model.Arriving is { } arrival) text.Field("Arriving", ModelStatusText.DescribeArrived(arrival));
+        else
+            text.Field(
+                text.IsTerminal ? "Stored on" : "Holders",
+                $"{Plural.Format(result.Holders, "node")} online with a complete copy"
+                + (isElsewhere ? "" : ", including this one"));
         text.Field("Copies", $"{model.TargetCopies} is the target" + (result.Proposed
             ? ", if the proposal is accepted; `weightswarm proposals` shows its status"
             : $"; `weightswarm health {ShellQuoting.Quote(model.Name)}` shows how many exist"));
@@ -82,6 +86,7 @@ internal static class AddedModelsReport
 
     private static string GetHeadline(AddResult result) => result switch
     {
+        { Model.Arriving: not null, Existing: true } => "Already arriving:",
         { Preserved: true, Existing: true } => "Already in the network, so nothing was fetched:",
         { Preserved: true } => result.Proposed ? "Proposed" : "Added",
         { Held: true } => "Already shared and unchanged:",

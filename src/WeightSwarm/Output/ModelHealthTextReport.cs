@@ -133,6 +133,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
         var isFragile = reply.Models.Any(LossProbabilityFormatter.IsFragile);
         var checking = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Checking);
+        var (pending, state) = checking > 0 ? (checking, "being checked")
+            : (reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Arriving), "arriving");
         var subject = reply.Models is [{ IsCommit: true } only]
             ? $"The commit {DisplayFormatter.Abbreviate(only.Revision)}" : "The model";
         var summary = (all, unsafeCount) switch
@@ -144,9 +146,9 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             (_, 0) when isFragile => $"All {all} models meet their target.",
             (1, 0) => $"{subject} {(reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
-            (1, _) when checking > 0 => $"{subject} is being checked.",
-            _ when checking > 0 => $"{checking} of {all} models {(checking == 1 ? "is" : "are")} being checked."
-                + (unsafeCount == checking ? "" : $" Not safe: {unsafeCount - checking} more."),
+            (1, _) when pending > 0 => $"{subject} is {state}.",
+            _ when pending > 0 => $"{pending} of {all} models {(pending == 1 ? "is" : "are")} {state}."
+                + (unsafeCount == pending ? "" : $" Not safe: {unsafeCount - pending} more."),
             (1, _) => $"{subject} is not safe.",
             _ => $"{unsafeCount} of {all} models {(unsafeCount == 1 ? "is" : "are")} not safe.",
         };
@@ -197,6 +199,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var copies = GetRemarksOnCopies(model, showsOnline: !isBrief);
         if (isBrief) copies = copies.Take(hasNetworkProblem && model.Online > 0 ? 0 : 1);
+        if (model.Arriving is { } arrival) copies = [ModelStatusText.FormatArrival(arrival)];
         return copies.Concat(model.CommitNotes).Concat(GetRemarksOnFiles(model));
     }
 

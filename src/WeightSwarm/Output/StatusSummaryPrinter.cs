@@ -30,6 +30,10 @@ internal static class StatusSummaryPrinter
         foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Field("Fetching", FormatFetch(fetch, text.Clock));
         if (reply.Fetches.Count > MaxFetches)
             text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm jobs` lists them");
+        foreach (var model in reply.Arriving.Take(MaxFetches))
+            text.Field("Arriving", $"{model.Name}, {ModelStatusText.FormatArrived(model.Arriving ?? new())}");
+        if (reply.Arriving.Count > MaxFetches)
+            text.Field("Arriving", $"{reply.Arriving.Count - MaxFetches} more: `weightswarm ls` lists them");
         if (reply.Traffic?.DownLimitedBy is { Length: > 0 } down) text.Field("Download", down);
         if (reply.Traffic?.UpLimitedBy is { Length: > 0 } up) text.Field("Upload", up);
         var rules = text.GetShownCount(reply.Following.Count, MaxFollowRules);

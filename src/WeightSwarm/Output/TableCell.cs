@@ -16,7 +16,7 @@ internal readonly record struct TableCell(string Text, Style? Style = null)
         MissingFilesFormatter.AppendLabel(risk, missing), EnumNames.Parse<ModelLossRisk>(risk) switch
         {
             ModelLossRisk.Safe when missing is null => _green,
-            ModelLossRisk.Safe or ModelLossRisk.Thin or ModelLossRisk.Checking => _yellow,
+            ModelLossRisk.Safe or ModelLossRisk.Thin or ModelLossRisk.Checking or ModelLossRisk.Arriving => _yellow,
             _ => _red,
         });
 }

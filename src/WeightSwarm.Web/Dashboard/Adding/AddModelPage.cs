@@ -20,18 +20,23 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
 
     public void Map(WebApplication app)
     {
-        app.MapPage(Path, (_, controls) => ReadAsync(controls, FormValues.None));
-        app.MapAction("look-up", LookUpAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
-        app.MapAction("add", AddAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
+        app.MapPage(Path, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
+        app.MapAction("look-up", LookUpAsync, ReadAgainAsync);
+        app.MapAction("add", AddAsync, ReadAgainAsync);
         app.MapAction("cancel", (form, _) => CancelAsync(form));
     }
 
-    public IReadOnlyList<JobInfo> ListJobs() => [.. downloads.List().Jobs.Where(job => !job.Preview)];
+    public async Task<IReadOnlyList<JobInfo>> ListJobsAsync(CancellationToken cancellation) =>
+        [.. (await downloads.ListJobsAsync(cancellation)).Jobs.Where(job => !job.Preview)];
 
-    private Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
+    private Task<DashboardPage> ReadAgainAsync(FormValues form, CancellationToken cancellation) =>
+        ReadAsync(DashboardActionControls.Owner, form, cancellation);
+
+    private async Task<DashboardPage> ReadAsync(
+        DashboardActionControls controls, FormValues form, CancellationToken cancellation)
     {
-        var jobs = ListJobs();
-        return Task.FromResult(new DashboardPage("Add a model", Html.Of($"""
+        var jobs = await ListJobsAsync(cancellation);
+        return new DashboardPage("Add a model", Html.Of($"""
             <h1 class="title">Add a model</h1>
             <div class="stack">
             <section class="card" aria-labelledby="add">
@@ -42,7 +47,7 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
             {DownloadJobsSection.RenderAll(jobs, controls)}
             </div>
             """))
-        { RefreshSeconds = 2 });
+        { RefreshSeconds = 2 };
     }
 
     public async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>

@@ -36,6 +36,7 @@ internal static class ModelRequirementsSection
         DependencyState.Proposed => "proposed",
         DependencyState.Fetching => "being downloaded",
         _ when needed.GetRisk() == ModelLossRisk.Safe => "preserved",
+        _ when needed.GetRisk() == ModelLossRisk.Arriving => needed.State,
         _ => "the network stores too few copies of it",
     };
 

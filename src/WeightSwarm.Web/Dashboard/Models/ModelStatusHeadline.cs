@@ -45,7 +45,7 @@ internal static class ModelStatusHeadline
     {
         ModelLossRisk.Lost or ModelLossRisk.Critical => "danger",
         ModelLossRisk.Endangered or ModelLossRisk.Thin or ModelLossRisk.Unreachable => "care",
-        ModelLossRisk.Checking => "care",
+        ModelLossRisk.Checking or ModelLossRisk.Arriving => "care",
         _ => "well",
     };
 

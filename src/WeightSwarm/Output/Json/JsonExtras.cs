@@ -47,6 +47,7 @@ internal static class JsonExtras
             Critical = Count(ModelLossRisk.Critical),
             Lost = Count(ModelLossRisk.Lost),
             Checking = Count(ModelLossRisk.Checking),
+            Arriving = Count(ModelLossRisk.Arriving),
             Unreachable = Count(ModelLossRisk.Unreachable),
         };
 

@@ -45,7 +45,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
     private static readonly string[] _failures =
     [
         "ProofInfo.problem", "PreviewInfo.problem", "SettingsReply.faults",
-        "StatusReply.unusable", "ModelInfo.slices_unavailable",
+        "StatusReply.unusable", "ModelInfo.slices_unavailable", "arriving", "lacks_parts",
     ];
 
     private static readonly string[] _futureTimes =

@@ -19,6 +19,21 @@ public sealed class AddedModelsReportTests
 
         """, await AddAsync([Create('a'), Create('b'), Create('c')], isTerminal));
 
+    [Theory]
+    [InlineData(false, "Added org/a")]
+    [InlineData(true, "Already arriving: org/a")]
+    public async Task ArrivingModel_IsNotSaidToBeStored(bool isExisting, string headline)
+    {
+        var result = new AddResult(Create('a')) { Existing = isExisting, Holders = 0, LacksParts = true };
+        result.Model.Arriving = new() { Bytes = 690_000_000_000, BytesArrived = 120_000_000_000 };
+
+        var output = await AddAsync([result], isTerminal: true);
+
+        Assert.StartsWith(headline, output, StringComparison.Ordinal);
+        Assert.Matches("Arriving: +120 GB of 690 GB; nodes fetch the rest from the hub\n", output);
+        Assert.DoesNotMatch("Stored on|this one", output);
+    }
+
     [Fact]
     public async Task WideOutput_HasEachModelsDetails_AndOneFigureForTheSpace()
     {

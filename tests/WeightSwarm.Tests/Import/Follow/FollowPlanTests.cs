@@ -21,6 +21,19 @@ public sealed class FollowPlanTests
     private static readonly string _first = new('a', 40), _second = new('b', 40);
     private static readonly FollowRule _rule = FollowRule.Create("lab", "https://hub.example", isOnce: false);
 
+    [Theory]
+    [InlineData("https://hub.example/", FollowStatus.Preserved, FollowCode.Incomplete, "0 B of 100 B")]
+    [InlineData("", FollowStatus.Skipped, FollowCode.Gone, "only 0 B of 100 B arrived")]
+    public void ModelThatHasNotArrived_IsNotDownloadedAgain(
+        string origin, FollowStatus status, FollowCode code, string reason)
+    {
+        var entry = Entry("new") with { IsArriving = true, Origin = origin, SliceLeaves = [1] };
+
+        var decision = Assert.Single(new FollowPlan(Inspect(Start(Listed("new"))), Context([entry])).Decisions);
+
+        Assert.Equal((status, code, reason), (decision.Status, decision.Code, decision.Reason));
+    }
+
     [Fact]
     public void NewRelease_ComesFirst_ThenRecentModels_ThenTheRest()
     {

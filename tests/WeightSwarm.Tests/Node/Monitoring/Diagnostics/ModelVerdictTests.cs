@@ -186,6 +186,20 @@ public sealed class ModelVerdictTests
     }
 
     [Fact]
+    public void ArrivingModel_IsNoAlarmOnAnySurface()
+    {
+        var reach = PeerReachability.FromView(ArrivalTests.Create().Holds(1, 0).SeenBy(1), SwarmFixture.Now);
+
+        var surfaces = Render(reach);
+
+        Assert.Empty(ModelDiagnostics.CheckModels(reach, isFounder: true));
+        Assert.All(surfaces, surface => Assert.DoesNotMatch("lost|safe|preserved|alive|danger", surface.Text));
+        Assert.All(
+            surfaces.Where(surface => surface.Where is "health" or "why" or "list" or "page"),
+            surface => Assert.Matches("[Aa]rriving: 1 GB of 4 GB", surface.Text));
+    }
+
+    [Fact]
     public void Ls_NamesAMissingDisk() => Assert.Matches(NoDisk, Print(text => text.Line(
         LsCommand.FormatLocalShare(text, Describe(_table["missing disk"].Build(1).View.Models[0])))));
 
@@ -230,6 +244,7 @@ public sealed class ModelVerdictTests
         Name = model.Entry.Model,
         InfoHashV2 = $"{model.Entry.ModelId}",
         Slices = 1,
+        Arriving = ModelReplyMapper.MapArrival(model),
         SlicesHeld = (uint)model.Holders.Count(holder => holder.Node == SwarmFixture.Id(1)),
         SlicesUnavailable = LocalHoldingMapper.CountUnavailable(model, SwarmFixture.Id(1)),
     };
