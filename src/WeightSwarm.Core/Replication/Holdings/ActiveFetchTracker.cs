@@ -129,7 +129,7 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
         : _fetching.Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))
             .Sum(f => f.Value.Step.Bytes);
 
-    /// <summary>Records a fetch claim from before the last restart, for <see cref="WithdrawStaleClaims"/>.</summary>
+    /// <summary>Records a claim whose fetch is no longer running, for <see cref="WithdrawStaleClaims"/>.</summary>
     public void AddStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
 
     public void WithdrawStaleClaims(TimingProfile timings)

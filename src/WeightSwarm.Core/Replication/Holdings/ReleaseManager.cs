@@ -315,6 +315,10 @@ internal sealed class ReleaseManager(
         _releases.Remove((attempt.Model, attempt.Slice));
         if (attempt.Reason == ReleaseReason.MakeRoom) _selector.Rebalancer.OnReleased(attempt.Model, now);
         replication.Holdings.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
+        // The claim of a finished fetch lasts for up to a day, and would now look like a fetch that has reserved space.
+        var subject = RecordBodyCodec.CreateSliceSubject(attempt.Model, attempt.Slice);
+        if (publisher.Find(RecordKind.Claim, subject) is not null)
+            replication.WithdrawStaleClaim(attempt.Model, attempt.Slice);
         outbox.Add(
             new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));
     }

@@ -116,7 +116,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     public void OnFetchFailed(Hash256 model, int slice, TimingProfile timings, Instant now) =>
         _fetches.OnFailed(model, slice, timings, now);
 
-    /// <summary>Schedules the withdrawal of a fetch claim that the previous run published.</summary>
+    /// <summary>Schedules the withdrawal of a fetch claim whose fetch is no longer running.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _fetches.AddStaleClaim(model, slice);
 
     /// <summary>
