@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
@@ -157,12 +158,13 @@ internal sealed class ReleaseSelector(
     }
 
     /// <summary>
-    /// Cheaply rules out models that cannot have surplus replicas. These include pinned models, and models that may be
-    /// impossible to download again from their original URL.
+    /// Cheaply rules out models that cannot have surplus replicas. These include pinned models, models that may be
+    /// impossible to download again from their original URL, and models of which no node stores some slice.
     /// </summary>
     private bool MayBeSurplus(ModelView model, SwarmView view) =>
         model.Holders.Count(holder => holder.Node != view.Self) >= model.GetCataloguedTarget(view.Policy)
-        && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);
+        && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId)
+        && !ModelAllocation.LacksHolder(model);
 
     private static string? CheckEntrySettled(ModelView model, TimingProfile timings, Instant now)
     {

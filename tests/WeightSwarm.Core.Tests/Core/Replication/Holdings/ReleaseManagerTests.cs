@@ -168,6 +168,24 @@ public sealed class ReleaseManagerTests : ReleaseTestBase
         Assert.Equal(4, Bench.Core.Held[Model].Count);
     }
 
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public void Trim_NeedsEverySliceToHaveAHolder(int held, bool isTrimmed)
+    {
+        Start(2, 3, 4, 5);
+        var added = PublishOtherModel().ModelId;
+        Bench.Handle(new CoreInput.HeldSlicesReported(added, SliceSet.All(held), InPlace: false));
+        var holding = new V1.Holding { Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(held).ToBitmap()) };
+        foreach (var peer in Peers.Keys) PushRecord(peer, RecordKind.Holding, added.ToArray(), holding);
+
+        var outputs = Advance(Timings.EntrySettleMs + Timings.SurplusMs + 8_000);
+
+        Assert.Equal(
+            isTrimmed,
+            GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Select(RecordBodyCodec.GetModel).Contains(added));
+    }
+
     [Fact]
     public void Trim_IsSuspended_WhileTheOriginIsGone()
     {
