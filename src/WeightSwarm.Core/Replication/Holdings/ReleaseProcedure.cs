@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
@@ -47,14 +48,16 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     public const int MaxChallenged = 64;
 
     private const string MonitorsUnreachableText = "this node can reach fewer than half of the nodes that monitor it";
+    private const string UnwantedText = "no longer wanted";
     private const string BusyText = "waiting for this node's other deletions to finish";
 
     public ReleaseStep Advance(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
+        if (!input.Wanted && !attempt.IsPending) return new ReleaseStep(attempt, ReleaseAction.Drop);
+        // The choice of copies that make room can change for one pass, while other nodes' records are arriving.
         if (!input.Wanted)
-            return attempt.IsPending
-                ? Withdraw(attempt, now, "no longer wanted")
-                : new ReleaseStep(attempt, ReleaseAction.Drop);
+            return attempt.Reason == ReleaseReason.MakeRoom
+                ? Requeue(attempt, now, UnwantedText) : Withdraw(attempt, now, UnwantedText);
         if (input.DeadlinePassed) return new ReleaseStep(attempt, ReleaseAction.CompleteUnproven);
         return attempt.Phase switch
         {
@@ -250,7 +253,9 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
             return new ReleaseStep(attempt, ReleaseAction.None);
         if (proven >= needed && commit is not null) return Requeue(attempt, now, commit);
         var why = $"other nodes proved that they hold only {proven} of the {needed} copies needed";
-        return input.IsFullProofRunning ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
+        // Another holder has made room first, which is no reason to keep the beneficiary waiting for hours.
+        var isOvertaken = attempt.Reason == ReleaseReason.MakeRoom && CountSeen(input) < needed;
+        return input.IsFullProofRunning || isOvertaken ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
     }
 
     private ReleaseAttempt Exclude(ReleaseAttempt attempt, ReleaseInput input)

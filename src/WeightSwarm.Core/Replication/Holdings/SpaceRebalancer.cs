@@ -56,7 +56,10 @@ internal sealed class SpaceRebalancer(
         UpdateRound(room, view, now);
         _unfinished.RemoveAll(replica => !IsStillSpare(replica, view));
         var planned = _round is { Unproven: [] } && hasGainedSpace ? room!.Releases : [];
-        _selected = isAllowed ? [.. _unfinished.UnionBy(planned, replica => (replica.Model, replica.Slice))] : [];
+        // Other nodes' releases change how many replicas can be proved, so the latest plan decides that.
+        var latest = planned.ToLookup(replica => (replica.Model, replica.Slice));
+        var unfinished = _unfinished.Select(replica => latest[(replica.Model, replica.Slice)].FirstOrDefault(replica));
+        _selected = isAllowed ? [.. unfinished.UnionBy(planned, replica => (replica.Model, replica.Slice))] : [];
     }
 
     /// <summary>Returns the model for which a local model's replicas are released; null if they are not.</summary>

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
@@ -14,7 +15,8 @@ internal sealed class NetworkFreeSpace
 {
     private readonly PlannerNodeTable _nodes;
     private readonly long[] _free, _hidden, _freeing;
-    private readonly SortedSet<Hash256> _beneficiaries;
+    // The models for which releases are announced, each with its result of GetJustFreedBytes.
+    private readonly SortedDictionary<Hash256, long> _beneficiaries = [];
 
     public NetworkFreeSpace(PlannerNodeTable nodes, LocalPlacementLimits limits)
     {
@@ -22,8 +24,11 @@ internal sealed class NetworkFreeSpace
         _free = Array.ConvertAll(nodes.Nodes, node => node.FreeBytes);
         _hidden = Array.ConvertAll(_free, bytes => AdvertisedDiskSizeRounder.GetUpperBound(bytes) - bytes);
         _freeing = new long[nodes.Count];
-        var intents = nodes.View.Models.SelectMany(model => model.Intents);
-        _beneficiaries = [.. intents.Select(intent => intent.Beneficiary).OfType<Hash256>()];
+        foreach (var model in nodes.View.Models)
+            foreach (var intent in model.Intents)
+                if (intent.Beneficiary is { } id)
+                    _beneficiaries[id] = _beneficiaries.GetValueOrDefault(id)
+                        + (IsJustCompleted(model, intent) ? model.Entry.GetSliceBytes(intent.Slice) : 0);
         DeductRecentClaims();
         if (nodes.Self >= 0 && limits.FreeBytes is { } own) (_free[nodes.Self], _hidden[nodes.Self]) = (own, 0);
     }
@@ -35,11 +40,27 @@ internal sealed class NetworkFreeSpace
     public long[] GetRoom(NextCopy copy, bool withFreeing)
     {
         var room = new long[_free.Length];
-        var isBegun = copy.IsBegun || _beneficiaries.Contains(copy.Model.View.Entry.ModelId);
+        var isBegun = copy.IsBegun || _beneficiaries.ContainsKey(copy.Model.View.Entry.ModelId);
         for (var node = 0; node < room.Length; node++)
             if (IsAvailable(node, isBegun))
                 room[node] = _free[node] + (isBegun ? _hidden[node] : 0) + (withFreeing ? _freeing[node] : 0);
         return room;
+    }
+
+    /// <summary>
+    /// Returns the bytes that nodes have just released for a copy. A node publishes a release at once, but its free
+    /// space up to a minute later, so the figures may or may not include them.
+    /// </summary>
+    public long GetJustFreedBytes(NextCopy copy) => _beneficiaries.GetValueOrDefault(copy.Model.View.Entry.ModelId);
+
+    // The word of a node on probation must not make others release anything.
+    private bool IsJustCompleted(ModelView model, AnnouncedRelease intent)
+    {
+        var (timings, node) = (_nodes.Timings, _nodes.Find(intent.Ticket.Node));
+        var publishedMs =
+            intent.Ticket.IssuedMs + timings.ReleaseWaitMs + timings.ProofValidityMs + 2 * timings.HoldingGapMs;
+        return _nodes.Now.UnixMs < publishedMs && node >= 0 && _nodes.IsInLine(node)
+            && !model.IsStoredOn(intent.Ticket.Node, intent.Slice);
     }
 
     /// <summary>Whether a node takes replicas now, or will when it returns.</summary>

@@ -125,7 +125,7 @@ internal sealed class SpaceAllocation
         }
         (model.Unplaced, model.MissingBytes) = (copy, isShrinking ? copy.Bytes : placement.MissingBytes);
         if (isShrinking) return false;
-        if (MayMakeRoom(copy) && MakeRoom(copy) is { } later && _limits.IsForecast)
+        if (MayMakeRoom(copy) && MakeRoom(copy) is { MissingBytes: 0 } later && _limits.IsForecast)
         {
             (model.Runs, model.Unplaced) = (later.Runs, null);
             return true;
@@ -173,8 +173,9 @@ internal sealed class SpaceAllocation
             if (placement.MissingBytes == 0) break;
         }
         if (untriedBytes > 0) placement = _placer.Place(copy, room, tier: 0);
-        copy.Model.MissingBytes = placement.MissingBytes;
-        if (placement.MissingBytes > 0) return null;
+        // Giving up now would withdraw the other nodes' releases, and let the released slices be fetched again.
+        copy.Model.MissingBytes = Math.Max(0, placement.MissingBytes - _space.GetJustFreedBytes(copy));
+        if (copy.Model.MissingBytes > 0) return null;
         placement = KeepUnneeded(copy, chosen, room) ?? placement;
         foreach (var spare in chosen)
         {

@@ -9,8 +9,8 @@ namespace WeightSwarm.Tests.Core.Replication.Holdings;
 
 public sealed class SpaceRebalancingTests : ReleaseTestBase
 {
-    /// <summary>This node is full of a model that all peers hold. Peer 2 alone holds a new one.</summary>
-    private CatalogueEntry StartFullNetwork(int peers = 3, bool rescues = false)
+    /// <summary>This node is full of a model that all peers hold. Peer 2 alone holds a new one, if any does.</summary>
+    private CatalogueEntry StartFullNetwork(int peers = 3, bool rescues = false, bool isHeld = true)
     {
         var policy = Bench.Core.Charter!.Policy with { RebalancesWhenFull = true, RescuesSingleCopies = rescues };
         Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
@@ -19,6 +19,7 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
         Bench.Handle(new CoreInput.CapacityChanged(2, 2, Entry.Bytes));
         Start([.. Enumerable.Range(2, peers)]);
         var added = PublishOtherModel();
+        if (!isHeld) return added;
         PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
         {
             Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
@@ -57,6 +58,21 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
         });
 
         Assert.Equal(3, AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>().Count());
+    }
+
+    [Theory]
+    [InlineData(true, 4)]
+    [InlineData(false, 0)]
+    public void Rebalancing_ForAModelWithoutHolders_NeedsAUsableOrigin(bool isUsable, int released)
+    {
+        var added = StartFullNetwork(isHeld: false);
+
+        Bench.Handle(new CoreInput.UsableOriginsChanged(isUsable ? [added.ModelId] : []));
+
+        Assert.Equal(
+            Enumerable.Repeat(3, released),
+            AdvanceAnswering(request => request.Model == Model).OfType<CoreOutput.TrashSliceRequest>()
+                .Select(trash => trash.CopiesLeft));
     }
 
     [Fact]

@@ -30,6 +30,10 @@ public sealed class SpaceAllocationTests
         [0, 30], new FullSwarm(45).Model(40).Origin(OriginStatus.Gone).Model(31).Part(1, 0, 1).CountAllocated());
 
     [Fact]
+    public void FirstCopiesFromOrigins_GoBeforeSecondCopies_InTheOrderOfCataloguing() => Assert.Equal(
+        [0, 9, 0], new FullSwarm(4, 4, 4).Model(6).AtOrigin(9).AtOrigin(12).Target(9).CountAllocated());
+
+    [Fact]
     public void PartWithOneReplica_GoesBeforeABegunThirdCopy() => Assert.Equal(
         [0, 1], new FullSwarm(0, 1).Model(9, 1).Part(2, 0, 8).Model(9).Part(1, 0, 8).CountAllocated());
 

@@ -36,6 +36,45 @@ public sealed class SpareCopyFinderTests
         Assert.Equal(FullSwarm.Slice, swarm.Allocate().Models.Last().MissingBytes);
     }
 
+    [Theory]
+    [InlineData(OriginStatus.Unknown, 0, true)]
+    [InlineData(OriginStatus.There, 3, true)]
+    [InlineData(OriginStatus.Gone, 3, false)]
+    public void RoomIsMade_ForSlicesThatOnlyTheOriginHas_UnlessItHasVanished(OriginStatus origin, int held, bool isMade)
+    {
+        var swarm = new FullSwarm(0, 0, 0).MakingRoom().Model(10, 1, 2, 3).AtOrigin(8).Part(2, 0, held).Origin(origin);
+
+        Assert.Equal(isMade ? ["model 0: 10 on node 1, leaving 3"] : [], swarm.ListReleases());
+    }
+
+    [Theory]
+    [InlineData(OriginStatus.There)]
+    [InlineData(OriginStatus.Unknown)]
+    [InlineData(OriginStatus.Gone)]
+    public void ModelWithASliceThatNoNodeHas_GivesUpNothing(OriginStatus origin)
+    {
+        var swarm = new FullSwarm(0, 0, 0, 0).MakingRoom().AtOrigin(10).Origin(origin);
+        for (var node = 1; node <= 4; node++) swarm.Part(node, 0, 6);
+
+        Assert.Empty(swarm.Model(2).ListReleases());
+    }
+
+    /// <summary>Node 2 has released its copy, but still publishes no free space. Node 1's copy is needed too.</summary>
+    [Theory]
+    [InlineData(31, false, true)]
+    [InlineData(31, true, false)]
+    [InlineData(40, false, false)]
+    public void SpaceThatATrustedNodeHasJustFreed_KeepsTheOtherReleasesGoing(int minutes, bool isNew, bool continues)
+    {
+        var ticket = new ReleaseTicket(SwarmFixture.Now.UnixMs - minutes * 60_000, SwarmFixture.Id(2));
+        var intent = new AnnouncedRelease(0, ticket) { Beneficiary = SwarmFixture.Model(1, 1).ModelId };
+        var swarm = new FullSwarm(0, 0, 0).MakingRoom()
+            .Node(2, node => node with { ProbationEndMs = isNew ? long.MaxValue : null })
+            .Model(1, 1, 3).With(model => model with { Intents = [intent] }).AtOrigin(2);
+
+        Assert.Equal(continues ? ["model 0: 1 on node 1, leaving 2"] : [], swarm.ListReleases());
+    }
+
     [Fact]
     public void CopyThatALargerOneMakesUnnecessary_IsKept() => Assert.Equal(
         ["model 1: 20 on node 1, leaving 2"],
