@@ -69,12 +69,28 @@ public sealed class SimulatorTests
     public void Scenario_WithMoreSeeds_Passes(string name, ulong firstSeed, ulong lastSeed) =>
         AssertPasses(name, firstSeed, lastSeed);
 
-    private static void AssertPasses(string name, ulong firstSeed, ulong lastSeed)
+    /// <summary>A model that the forecast admits gets a whole copy from its origin.</summary>
+    [Theory]
+    [InlineData("origin-only", 1, 2)]
+    [InlineData("origin-only", 3, 4)]
+    [InlineData("origin-only", 5, 2)]
+    [InlineData("origin-only-full", 3, 1)]
+    public void AdmittedModel_GetsAWholeCopy(string name, int nodes, ulong seeds) =>
+        AssertPasses(name, firstSeed: 1, seeds, nodes);
+
+    /// <summary>Several nodes make room at the same time, for a model that needs all of it.</summary>
+    [Fact]
+    [Trait("takes", "medium")]
+    public void AdmittedModel_InAFullNetwork_GetsAWholeCopy() =>
+        AssertPasses("origin-only-full", firstSeed: 3, lastSeed: 11);
+
+    private static void AssertPasses(string name, ulong firstSeed, ulong lastSeed, int? nodes = null)
     {
+        var command = $"tests/simulate run {name}{(nodes is null ? "" : $" --nodes {nodes}")}";
         for (var seed = firstSeed; seed <= lastSeed; seed++)
         {
-            var result = Runner.Run(GetScenario(name), seed, null);
-            Assert.True(result.Failure is null, $"tests/simulate run {name} --seeds {seed}..{seed}: {result.Failure}");
+            var result = Runner.Run(GetScenario(name), seed, nodes);
+            Assert.True(result.Failure is null, $"{command} --seeds {seed}..{seed}: {result.Failure}");
         }
     }
 

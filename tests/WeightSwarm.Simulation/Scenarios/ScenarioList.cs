@@ -12,6 +12,7 @@ internal static class ScenarioList
         new Pinning(), new FullNetwork("full", makesRoom: true, pins: false),
         new FullNetwork("full-pinned", makesRoom: true, pins: true),
         new FullNetwork("full-off", makesRoom: false, pins: false), new FullNetworkOfThree(), new Overcommitted(),
+        new OriginOnly("origin-only", isFull: false), new OriginOnly("origin-only-full", isFull: true),
         new VanishedOrigins("vanished", 8, 2, 4), new VanishedOrigins("vanished-small", 20, 5, 3.6),
         new VanishedOrigins("vanished-large", 10, 40, 3.6),
         new SplitDay(), new FlappingFour(), new OneWay(), new SwizzleClog(), new ClockFaults(), new DiskFaults(),
@@ -43,7 +44,8 @@ internal static class ScenarioList
         "crash-30", "restart", "kill-points", "power-cut", "power-all", "disk-faults", "bit-rot", "database-lost",
         "small-disks", "small-disks-slow", "shrink", "mounts", "trim", "trim-flap", "drain", "drain-30", "liars-3",
         "outsource", "squatters", "squatters-lie", "whole-copies", "consolidate",
-        "pin", "full", "full-pinned", "full-off", "overcommitted", "vanished", "sources",
+        "pin", "full", "full-pinned", "full-off", "overcommitted", "vanished", "sources", "origin-only",
+        "origin-only-full",
     ];
 
     /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, friends, all).</summary>
