@@ -9,7 +9,7 @@ public static class FollowFormatter
 {
     /// <summary>Summarises a rule's progress, intake rate and last check.</summary>
     public static string FormatProgress(FollowRuleInfo rule, DateTimeOffset now) =>
-        $"{rule.Preserved} preserved, {rule.Queued} queued, {rule.Skipped} skipped; "
+        $"{rule.Preserved} preserved, {FormatArriving(rule)}{rule.Queued} queued, {rule.Skipped} skipped; "
         + (rule.IntakeBytesPerDay == 0 ? "" : $"{ByteSize.FormatCompact(rule.IntakeBytesPerDay)} added in 24 hours; ")
         + "checked " + DurationFormatter.FormatAge(
             now - DateTimeOffset.FromUnixTimeMilliseconds((long)rule.CheckedMs), TimeSpan.FromMinutes(1));
@@ -35,11 +35,13 @@ public static class FollowFormatter
     /// <summary>States what a rule would add, and whether the network has room for it.</summary>
     public static string FormatPreview(FollowRuleInfo rule, FollowPreview preview) =>
         $"{Plural.Format(rule.Queued, "model")} to add, {ByteSize.Format(rule.QueuedBytes)}; " +
-        $"{rule.Preserved} already preserved, {rule.Skipped} skipped."
+        $"{rule.Preserved} already preserved, {FormatArriving(rule)}{rule.Skipped} skipped."
         + (rule.Queued == 0 ? "" : " The network "
             + (preview.LackingBytes == 0 ? "has room" : $"lacks {ByteSize.Format(preview.LackingBytes)}")
             + $" for {Plural.Format(preview.Copies, "copy", "copies")} of each.")
         + (rule.Once ? "" : " Future releases are published without asking." + FormatReserve(preview));
+
+    private static string FormatArriving(FollowRuleInfo rule) => rule.Arriving > 0 ? $"{rule.Arriving} arriving, " : "";
 
     private static string FormatReserve(FollowPreview preview) => preview.ReservedBudgetBytes == 0 ? ""
         : $" Older models leave {ByteSize.Format(preview.ReservedBudgetBytes)} of the budget for new releases.";

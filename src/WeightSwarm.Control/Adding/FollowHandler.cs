@@ -153,6 +153,7 @@ public sealed class FollowHandler(
             },
             Once = rule.IsOnce,
             Preserved = (uint)plan[FollowStatus.Preserved].Count(one => !IsArriving(one)),
+            Arriving = (uint)plan[FollowCode.Arriving].Count(),
             Queued = (uint)plan[FollowStatus.Queued].Count(),
             Skipped = (uint)plan[FollowStatus.Skipped].Count(),
             PreservedBytes = (ulong)plan[FollowStatus.Preserved].Where(one => !IsArriving(one)).Sum(one => one.Bytes),
@@ -165,13 +166,12 @@ public sealed class FollowHandler(
         };
     }
 
-    private static bool IsArriving(FollowDecision decision) =>
-        decision is { Status: FollowStatus.Preserved, Code: FollowCode.Incomplete };
+    private static bool IsArriving(FollowDecision decision) => decision.Code == FollowCode.Arriving;
 
     private static FollowedModelInfo Map(FollowDecision decision) => new()
     {
         Name = decision.Repository.Name,
-        State = IsArriving(decision) ? ModelLossRisk.Arriving.ToName() : decision.Status.ToName(),
+        State = IsArriving(decision) ? FollowCode.Arriving.ToName() : decision.Status.ToName(),
         Code = decision.Code?.ToName() ?? "",
         Reason = decision.Reason,
         Bytes = (ulong)decision.Bytes,

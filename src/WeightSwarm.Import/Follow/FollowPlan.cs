@@ -214,11 +214,14 @@ public sealed class FollowPlan
         FollowDecision Queue(FollowCode code, string reason = "") =>
             new(repository, FollowStatus.Queued, code, reason);
         var arrival = revisions.MaxBy(model => model.AddedMs) is { } newest ? ModelArrival.Find(newest) : null;
-        FollowDecision Keep(FollowCode? code, string reason) => arrival is { IsExpected: false }
-            ? new(repository, FollowStatus.Skipped, FollowCode.Gone, $"only {arrival.FormatArrived()} arrived")
-            : new(repository, FollowStatus.Preserved, arrival is null ? code : FollowCode.Incomplete,
-                arrival?.FormatArrived() ?? reason)
-            { Bytes = latest?.Bytes ?? repository.Bytes };
+        FollowDecision Keep(FollowCode? code, string reason)
+        {
+            if (arrival is { IsExpected: false })
+                return new(
+                    repository, FollowStatus.Skipped, FollowCode.Gone, $"only {arrival.FormatArrived()} arrived");
+            if (arrival is not null) (code, reason) = (FollowCode.Arriving, arrival.FormatArrived());
+            return new(repository, FollowStatus.Preserved, code, reason) { Bytes = latest?.Bytes ?? repository.Bytes };
+        }
         FollowDecision Skip(FollowVerdict why) => new(
             repository, FollowStatus.Skipped, why.Code,
             why.Reason + (latest is null ? "" : listed.IsOnSite ? "; this network has lost it"

@@ -31,10 +31,9 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
     /// <summary>
     /// Lists the models that prevent this node from handing over the given slices. It assumes that sleeping nodes
     /// return, and that each missing replica goes to the eligible node with the most free space.
-    /// <paramref name="usesRaisedTargets"/> also requires the extra replicas of a model that has gone at its origin.
     /// </summary>
     public static IReadOnlyList<ModelBlockingDrain> Find(
-        SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices, Instant now, bool usesRaisedTargets = false)
+        SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices, Instant now)
     {
         view = PeerReplicaFinder.AssumeSleepersOnline(view, now);
         var (finder, paths) = (new PeerReplicaFinder(view, view.Self, now), new NodeConnectivity(view, [], []));
@@ -49,7 +48,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
             var sources = model.Holders.Aggregate(ConnectivityFlags.None, (all, h) => all | paths.GetPaths(h.Node));
             var eligible = donors.FindAll(donor =>
                 donor.Node.Declines.FindMatchingRule(model.Entry) is null && paths.CanConnect(donor.Node.Id, sources));
-            var target = usesRaisedTargets ? model.GetTarget(view.Policy) : model.GetCataloguedTarget(view.Policy);
+            var target = model.GetCataloguedTarget(view.Policy);
             var homesBySlice = group.Where(slice => slice < model.Entry.Slices)
                 .Select(slice => FindHomes(
                     model, slice, finder.Read(group.Key, slice)! with { Target = target }, eligible)).ToList();

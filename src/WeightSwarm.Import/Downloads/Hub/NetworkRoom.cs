@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads.Jobs;
@@ -41,7 +42,7 @@ public sealed class NetworkRoom(
             view, snapshot.Now, new(job.Model, job.Licence, job.Bytes, job.Copies), others,
             space.FreeBytes + presentBytes);
         // This node's own space is certain, unless another model is counting on it.
-        var isContested = others.Count > 0 || view.Models.Any(model => model.Entry.IsArriving);
+        var isContested = others.Count > 0 || view.Models.Any(ModelArrival.IsArriving);
         if (forecast.Copies == 0 && (own is null || isContested))
             throw new CommandException(
                 ErrorCode.NoRoom,

@@ -5,7 +5,6 @@ using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
-using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Downloads.Jobs;
 
@@ -113,7 +112,7 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
         return new(folder, model, new(folder.Ranges), key, new(store.ImportHashes, key));
     }
 
-    private void TryMove(OpenDownload source, int from, OpenDownload target, int to)
+    private static void TryMove(OpenDownload source, int from, OpenDownload target, int to)
     {
         var (oldName, name) = (source.Model.Files[from].Path, target.Model.Files[to].Path);
         var oldPath = source.Folder.Locate(oldName);

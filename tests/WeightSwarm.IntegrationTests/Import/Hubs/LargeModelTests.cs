@@ -51,8 +51,8 @@ public sealed class LargeModelTests
         await swarm.CatchAsync(() => Task.FromResult(HasInspected(swarm, GetShard(5))), "the first five shards");
         await swarm[0].TerminateAsync(_stopTime);
         await command;
-        await swarm[0].RestartAsync();
         var before = sent.Count;
+        await swarm[0].RestartAsync();
         resumed.SetResult();
         await swarm[0].WaitForLogAsync("and added it");
         await swarm.WaitForCopiesAsync(swarm[4], Name, 1);
@@ -85,18 +85,19 @@ public sealed class LargeModelTests
             return true;
         };
 
-        await swarm[0].AskAsync("add", Name, "--hub", hub.Url);
+        var added = await swarm[0].AskAsync("add", Name, "--hub", hub.Url);
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[0]) > 0, "the parts that fit");
-        Assert.Contains("arriving", $"{await swarm[0].AskAsync("ls")}", Ordinal);
-        Assert.DoesNotContain("lost", $"{(await swarm[0].AskAsync("status")).GetProperty("troubles")}", Ordinal);
+        var again = await swarm[0].AskAsync("add", Name, "--hub", hub.Url);
+        Assert.All([added, again], reply => Assert.False(reply.GetProperty("preserved").GetBoolean()));
+        Assert.Equal("arriving", (await Swarm.GetHealthAsync(swarm[0], Name)).GetProperty("risk").GetString());
         var held = await Task.WhenAll(swarm.Nodes.Select(Swarm.CountSlicesAsync));
         hub.Remove(Name);
         deleted.SetResult();
 
         await swarm.UntilAsync(
-            async () => $"{(await swarm[0].AskAsync("status")).GetProperty("troubles")}".Contains(Name, Ordinal),
+            async () => $"{await swarm[0].AskAsync("status")}".Contains("had not arrived", Ordinal),
             "a problem about the model");
-        Assert.Contains(GetShard(Shards), (await swarm[0].RunAsync("health", Name)).Output, Ordinal);
+        Assert.Contains(GetShard(Shards), (await swarm[0].RunAsync("why", Name)).Output, Ordinal);
         foreach (var (node, slices) in swarm.Nodes.Zip(held))
             Assert.InRange(await Swarm.CountSlicesAsync(node), slices, int.MaxValue);
         await swarm[1].AskAsync("restore", Name, swarm.At("part"), "--files", GetShard(1));
@@ -123,21 +124,20 @@ public sealed class LargeModelTests
             Directory.GetFiles(Path.Combine(swarm[0].State, "downloads"), "*", SearchOption.AllDirectories)
                 .Sum(path => FileMetadata.Read(path)?.AllocatedBytes ?? 0),
             0, 2 * MiB);
-        await swarm[1].TerminateAsync(_stopTime);
         await swarm[0].TerminateAsync(_stopTime);
         await command;
-        await swarm[0].RestartAsync();
         var before = hub.Log.Count;
+        await swarm[0].RestartAsync();
+        List<string> ListRequests(string file) =>
+            [.. hub.Log.Skip(before).Where(line => line.StartsWith($"signed {file}", Ordinal))];
+        await swarm.CatchAsync(() => Task.FromResult(ListRequests("model-b").Count > 0), "the second file again");
+        Assert.All(ListRequests("model-a"), line => Assert.EndsWith("bytes=0-0", line, Ordinal));
         resumed.SetResult();
         await swarm[0].WaitForLogAsync("and added it");
 
-        Assert.All(
-            hub.Log.Skip(before).Where(line => line.StartsWith("signed model-a", Ordinal)),
-            line => Assert.EndsWith("bytes=0-0", line, Ordinal));
         await AssertSameIdAsync(swarm[0], model);
-        Assert.Contains("dangerous-pickle", $"{await swarm[0].AskAsync("ls")}", Ordinal);
+        Assert.Contains("dangerous-pickle", $"{await swarm[0].AskAsync("show", Name)}", Ordinal);
         Assert.Empty(Directory.GetFiles(Path.Combine(swarm[0].State, "downloads"), "*", SearchOption.AllDirectories));
-        await swarm[1].RestartAsync();
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > 0, "a part from the hub");
     }
 

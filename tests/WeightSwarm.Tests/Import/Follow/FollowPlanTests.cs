@@ -22,7 +22,7 @@ public sealed class FollowPlanTests
     private static readonly FollowRule _rule = FollowRule.Create("lab", "https://hub.example", isOnce: false);
 
     [Theory]
-    [InlineData("https://hub.example/", FollowStatus.Preserved, FollowCode.Incomplete, "0 B of 100 B")]
+    [InlineData("https://hub.example/", FollowStatus.Preserved, FollowCode.Arriving, "0 B of 100 B")]
     [InlineData("", FollowStatus.Skipped, FollowCode.Gone, "only 0 B of 100 B arrived")]
     public void ModelThatHasNotArrived_IsNotDownloadedAgain(
         string origin, FollowStatus status, FollowCode code, string reason)
@@ -150,7 +150,7 @@ public sealed class FollowPlanTests
     public void Codes_KeepTheirReleasedNames() => Assert.Equal(
         "unchecked ready downloading unchanged incomplete failed cancelled budget curator-budget no-room missing " +
         "no-seeder rejected unsuitable gone withdrawn gated excluded scope licence likes size declined " +
-        "waiting new-owner",
+        "waiting new-owner arriving",
         string.Join(' ', Enum.GetValues<FollowCode>().Select(code => code.ToName())));
 
     [Fact]

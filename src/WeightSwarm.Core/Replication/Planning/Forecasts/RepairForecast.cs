@@ -39,10 +39,11 @@ internal static class RepairForecast
     {
         var risks = model.Runs.Select(run => ModelHealthReport.GetRisk(run.Replicas.Tally))
             .DefaultIfEmpty(ModelLossRisk.Lost).Concat(ListCommitRisks(model.View, nodes, reach));
+        var risk = ModelArrival.IsArriving(model.View) ? ModelLossRisk.Arriving : risks.Max();
         return new ModelRepairForecast(
             model.View.Entry, model.View.GetTarget(nodes.View.Policy),
             Copies: model.Runs.Select(run => run.Replicas.Tally.Counts.Durable).DefaultIfEmpty().Min(),
-            Repaired: model.Runs.Select(CountRepaired).DefaultIfEmpty().Min(), risks.Max(),
+            Repaired: model.Runs.Select(CountRepaired).DefaultIfEmpty().Min(), risk,
             BytesToCopy: model.Runs.Sum(run => run.Takers.Length * run.Bytes),
             BytesUnplaced: model.Runs.Sum(run => (run.Replicas.Tally.Need - run.Added) * run.Bytes));
     }

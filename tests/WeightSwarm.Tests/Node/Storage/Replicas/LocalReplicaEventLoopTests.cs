@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -49,7 +50,7 @@ public sealed class LocalReplicaEventLoopTests : IAsyncDisposable
         Task[] requests =
         [
             _rig.Queue.AdoptAsync(_rig.Content, "/unused", []),
-            _rig.Queue.IngestAsync(_rig.Content, Guid.Empty, "/unused"),
+            _rig.Queue.IngestAsync(_rig.Content, Guid.Empty, "/unused", SliceSet.Empty),
             _rig.Queue.EndDrainAsync(),
         ];
 

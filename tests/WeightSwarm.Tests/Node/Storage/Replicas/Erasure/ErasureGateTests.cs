@@ -61,7 +61,8 @@ public sealed class ErasureGateTests : IAsyncLifetime
         ScrubbedModel.Write(Download);
         File.Delete(Path.Combine(Download, "b"));
 
-        await Assert.ThrowsAsync<IOException>(() => _rig.Queue.IngestAsync(_rig.Content, _rig.Donation.Id, Download));
+        await Assert.ThrowsAsync<IOException>(() =>
+            _rig.Queue.IngestAsync(_rig.Content, _rig.Donation.Id, Download, SliceSet.All(_rig.Content.Entry.Slices)));
 
         await _rig.TickUntilAsync(() => _rig.GetSliceState(1).Held, "the stored copy to be served again");
         _rig.AssertIntact();
