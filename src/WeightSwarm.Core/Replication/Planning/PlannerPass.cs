@@ -268,7 +268,8 @@ internal sealed class PlannerPass
     {
         // An origin is not a replica, but it is a valid source because all data is verified.
         if (tally.Sources == 0 && !_own.Origins.Contains(model.ModelId))
-            return tally.Holders == 0 ? "lost: no known copy" : DescribeNoSource(tally.ShortestAbsenceMs);
+            return tally.Holders > 0 ? DescribeNoSource(tally.ShortestAbsenceMs)
+                : model.IsArriving ? "it has not arrived, and its origin cannot be used now" : "lost: no known copy";
         if (_own.Draining) return "draining: not accepting new parts";
         if (_own.IsPaused) return "paused: not accepting new parts";
         if (_declined is not null) return _declined;

@@ -32,7 +32,9 @@ internal sealed class ModelAllocation
             ? Enumerable.Range(0, view.Entry.Slices).Select(slice => new ColocatedSliceRange(slice, 1))
             : ColocatedSliceRange.Split(view, nodes.View);
         List<int> keepers = [];
-        foreach (var range in ranges) Add(counter.Count(range.First, withOwnClaim: true), range, hasOrigin, keepers);
+        // This node may be unable to use the origin for now. More replicas of what has arrived would be fragments.
+        var isAwaited = hasOrigin || (!view.Holders.IsEmpty && ModelArrival.IsArriving(view));
+        foreach (var range in ranges) Add(counter.Count(range.First, withOwnClaim: true), range, isAwaited, keepers);
         IsIncomplete = Runs.Exists(run => !run.Replicas.HasSource);
     }
 

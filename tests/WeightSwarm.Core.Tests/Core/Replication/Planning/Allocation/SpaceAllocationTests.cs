@@ -5,6 +5,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Allocation;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
@@ -32,6 +33,19 @@ public sealed class SpaceAllocationTests
     [Fact]
     public void FirstCopiesFromOrigins_GoBeforeSecondCopies_InTheOrderOfCataloguing() => Assert.Equal(
         [0, 9, 0], new FullSwarm(4, 4, 4).Model(6).AtOrigin(9).AtOrigin(12).Target(9).CountAllocated());
+
+    [Fact]
+    public void ArrivedSlices_GetNoSecondReplica_WhileThisNodeCannotUseTheOrigin()
+    {
+        var swarm = new FullSwarm(6, 6, 0).AtOrigin(12).Part(3, 0, 4)
+            .With(model => model with { Entry = model.Entry with { IsArriving = true } });
+
+        var allocation = new SpaceAllocation(
+            new PlannerNodeTable(swarm.View, SwarmFixture.Now), swarm.View.Models, new() { Origins = [] });
+
+        var slices = allocation.Models.Single().Runs.SelectMany(run => run.Takers.SelectMany(_ => run.Slices));
+        Assert.Equal(Enumerable.Range(4, 8), slices);
+    }
 
     [Fact]
     public void PartWithOneReplica_GoesBeforeABegunThirdCopy() => Assert.Equal(
