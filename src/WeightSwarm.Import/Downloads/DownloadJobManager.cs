@@ -278,7 +278,12 @@ public sealed partial class DownloadJobManager(
     {
         if (job is { Stored: HubLookupJob stored, Source: HubLookupSource source })
             StartJob(job, ended => LookUpAsync(job, source, stored.ToRequest(), TimeSpan.Zero, ended), stopping);
-        else StartJob(job, ended => DownloadAsync(job, ended), stopping);
+        else
+        {
+            // At once, so that the next download cannot count on the same space.
+            space.UnreservedBytes[job] = job.Stored.Bytes;
+            StartJob(job, ended => DownloadAsync(job, ended), stopping);
+        }
     }
 
     private void StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
@@ -298,9 +303,15 @@ public sealed partial class DownloadJobManager(
 
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
-        var added = await runner.RunAsync(job, cancellation);
-        job.Added = added;
-        SaveResult(job, stored => job.Source.Complete(stored, added));
+        try
+        {
+            job.Added = await runner.RunAsync(job, cancellation);
+        }
+        finally
+        {
+            space.UnreservedBytes.TryRemove(job, out _);
+        }
+        SaveResult(job, stored => job.Source.Complete(stored, job.Added));
         LogAdded(job.Stored.Model, job.Stored.Url);
     }
 

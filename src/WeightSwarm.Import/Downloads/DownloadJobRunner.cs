@@ -25,19 +25,6 @@ public sealed partial class DownloadJobRunner(
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
     internal async Task<AddModelResult> RunAsync(DownloadJob job, CancellationToken cancellation)
     {
-        space.UnreservedBytes[job] = job.Stored.Bytes;
-        try
-        {
-            return await RunWhileUnpausedAsync(job, cancellation);
-        }
-        finally
-        {
-            space.UnreservedBytes.TryRemove(job, out _);
-        }
-    }
-
-    private async Task<AddModelResult> RunWhileUnpausedAsync(DownloadJob job, CancellationToken cancellation)
-    {
         while (true)
         {
             if (gate.Fetches.Reasons is [var reason, ..])

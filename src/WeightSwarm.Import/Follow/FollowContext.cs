@@ -64,8 +64,8 @@ public sealed class FollowContext(
 
     internal long LargestDownloadBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The size of the largest model for which the network's nodes have room together.</summary>
-    internal long NetworkFreeBytes { get; init; }
+    /// <summary>The size of the largest model for which the network's nodes have room together. Costly.</summary>
+    internal Lazy<long> NetworkFreeBytes { get; init; } = new(value: 0);
 
     internal ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
 

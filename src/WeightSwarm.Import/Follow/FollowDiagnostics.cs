@@ -52,7 +52,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             FollowCode.CuratorBudget =>
                 $"Ask the founder to raise the budget of {self} by " +
                 $"{RoundUp(rule.AddReserve(skipped.Sum(one => one.Bytes)))}; see `weightswarm network curator list`",
-            _ => SuggestDonation(RoundUp(rule.AddReserve(skipped.Max(one => one.Bytes)))),
+            _ => SuggestDonation(RoundUp(skipped.Max(one => one.Bytes))),
         };
 
         static RemedyList SuggestDonation(string size) => RemedyAction.DonateMore.Suggest(
@@ -120,7 +120,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
         {
             FollowCode.Budget => $"has used {share}its budget of {ByteSize.Format(rule.BudgetBytes)}",
             FollowCode.CuratorBudget => $"has used {share}this curator's budget",
-            _ => "has too little donated space on this node",
+            _ => "has too little donated space",
         };
         var kind = DiagnosticKinds.FollowLimited;
         return new Diagnostic(

@@ -307,9 +307,10 @@ public sealed class FollowPlan
         if (_context.GetJobs(repository)
             .Any(job => job.IsStalled || job.Stored is HubDownloadJob { Outcome: JobOutcome.Failed }))
             return null;
+        if (repository.NewBytes <= _context.LargestDownloadBytes) return null;
         // Other nodes can fetch neither from a site nor with this node's token.
         var needsOneNode = repository.Listed.IsOnSite || repository.Listed.IsGated;
-        var room = Math.Max(_context.LargestDownloadBytes, needsOneNode ? 0 : _context.NetworkFreeBytes);
+        var room = Math.Max(_context.LargestDownloadBytes, needsOneNode ? 0 : _context.NetworkFreeBytes.Value);
         return repository.NewBytes <= room ? null : new(
             FollowCode.NoRoom,
             $"larger than the {ByteSize.Format(room)} of donated space that is free " +

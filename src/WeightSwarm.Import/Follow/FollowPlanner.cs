@@ -63,7 +63,7 @@ public sealed class FollowPlanner(
                     - all.Where(job => !job.IsFinished).Sum(job => job.Stored.Bytes),
             CuratorReservedBytes = FollowBudget.GetReserve(curator?.BudgetBytes ?? 0),
             LargestDownloadBytes = space.LargestDownloadBytes,
-            NetworkFreeBytes = room.GetFreeBytes(view, snapshot.Now),
+            NetworkFreeBytes = new(() => room.GetFreeBytes(view, snapshot.Now)),
             Timings = swarm.Timings,
             Declines = snapshot.Declines,
             HasSources = model => ModelSourceFinder.GetSlicesWithoutSource(snapshot, model).IsEmpty,

@@ -191,7 +191,7 @@ public static class DiagnosticKinds
     public static readonly DiagnosticKind FollowFailing =
         new("follow-failing", Attention, "a follow rule keeps failing");
 
-    /// <summary>A follow rule skips models because its budget or this node's donated space is used up.</summary>
+    /// <summary>A follow rule skips models because its budget or the donated space is used up.</summary>
     public static readonly DiagnosticKind FollowLimited =
         new("follow-limited", Attention, "a follow rule is out of budget or space");
 

@@ -111,7 +111,7 @@ public sealed class FollowPlanTests
                     Network = "network",
                     Scope = "",
                     LargestDownloadBytes = 0,
-                    NetworkFreeBytes = disk,
+                    NetworkFreeBytes = new(disk),
                 })
             .Decisions.Select(one => $"{one.Repository.Name[4..]}={one.Code?.ToName()}"));
 
