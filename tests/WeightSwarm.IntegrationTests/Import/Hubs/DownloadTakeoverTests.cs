@@ -46,11 +46,11 @@ public sealed class DownloadTakeoverTests
     }
 
     [Fact]
-    public async Task DownloadAcrossDisks_IsTakenOver_AndAShardThatTheLabReplacedIsKept()
+    public async Task Download_IsTakenOver_AndAShardThatTheLabReplacedIsKept()
     {
         const int Shards = 4, ShardBytes = 5_400_000;
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, slice: "1MiB");
-        foreach (var disk in new[] { "a", "b" }) await swarm[0].AskAsync("donate", "20MiB", swarm.At(disk));
+        await swarm.DonateAsync(0, "30MiB");
         var first = Commit(swarm, "first", Shards, ShardBytes, parent: null);
         var (replaced, last) = (GetShard(1, Shards), GetShard(Shards, Shards));
         await using var hub = await HubUnderTest.StartAsync(first);

@@ -142,6 +142,25 @@ public sealed class LargeModelTests
     }
 
     [Fact]
+    public async Task SecretInAFileThatIsNotKept_IsLeftOut()
+    {
+        await using var swarm = await StartAsync("9MB", "30MB");
+        var folder = ModelFolder.Create(swarm.At("hub"), seed: 1, Shards, ShardBytes);
+        var steps = Enumerable.Range(0, 50_000).Select(step => $"step {step}");
+        var token = "hf_" + "AbCdEfGhIjKlMnOpQrStUvWxYzAbCdEfGh";
+        await File.WriteAllLinesAsync(Path.Combine(folder, "notes", "train.log"), steps.Append($"HF_TOKEN={token}"));
+        var model = new HubRepository(Name, folder);
+        await using var hub = await HubUnderTest.StartAsync(model);
+        await WaitForRoomAsync(swarm, hub);
+
+        var added = await swarm[0].AskAsync("add", Name, "--hub", hub.Url);
+
+        Assert.Contains("notes/train.log", $"{added.GetProperty("notes")}", Ordinal);
+        Assert.Equal(model.Paths.Count - 1, added.GetProperty("model").GetProperty("files").GetInt32());
+        await AssertSameIdAsync(swarm[0], model);
+    }
+
+    [Fact]
     public async Task WrongByteInAPartThatIsNotKept_PublishesNothing()
     {
         await using var swarm = await StartAsync("9MB", "30MB");
