@@ -41,6 +41,7 @@ public sealed class FollowSpaceTests
         await CommitAsync(swarm, hub, hidden);
         models.AddRange(upload, hidden);
         await WaitForModelsAsync(swarm, models.Count);
+        foreach (var model in models) await swarm.WaitForCopiesAsync(swarm[0], model.Name, 1);
         foreach (var name in models.Select(model => model.Name).Concat([secret.Name, abandoned.Name]))
             hub.Remove(name);
         await swarm[0].RunAsync("follow", "--now");
