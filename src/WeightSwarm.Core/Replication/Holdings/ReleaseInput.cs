@@ -33,6 +33,8 @@ internal sealed record ReleaseInput
 
     /// <summary>Whether this node stores part of the model, will not fetch the rest, and needs the space.</summary>
     public bool IsFragment { get; init; }
+    /// <summary>Whether the release makes room for the first copy of another model.</summary>
+    public bool IsForFirstCopy { get; init; }
     /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
     public bool Wanted { get; init; } = true;
     /// <summary>

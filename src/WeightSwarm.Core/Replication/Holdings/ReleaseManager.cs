@@ -216,6 +216,7 @@ internal sealed class ReleaseManager(
         {
             Wanted = candidate is not null && replication.Holdings.GetReleasable(attempt.Model).Contains(attempt.Slice)
                 && !isKeptByPin,
+            IsForFirstCopy = IsForFirstCopy(attempt),
             DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
             && now.UnixMs >= deadline,
             BlockedReason = conditions.BlockedReason ?? (input is null ? UnknownModelReason : candidate?.BlockedReason),
@@ -317,11 +318,14 @@ internal sealed class ReleaseManager(
         replication.Holdings.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
         // The claim of a finished fetch lasts for up to a day, and would now look like a fetch that has reserved space.
         var subject = RecordBodyCodec.CreateSliceSubject(attempt.Model, attempt.Slice);
-        if (publisher.Find(RecordKind.Claim, subject) is not null)
+        if (IsForFirstCopy(attempt) && publisher.Find(RecordKind.Claim, subject) is not null)
             replication.WithdrawStaleClaim(attempt.Model, attempt.Slice);
         outbox.Add(
             new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));
     }
+
+    private bool IsForFirstCopy(ReleaseAttempt attempt) =>
+        attempt.Reason == ReleaseReason.MakeRoom && _selector.Rebalancer.IsForFirstCopy;
 
     private void PublishIntent(ReleaseAttempt attempt, TimingProfile timings, V1.ReleaseIntent body)
     {

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
@@ -56,8 +55,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
         if (!input.Wanted && !attempt.IsPending) return new ReleaseStep(attempt, ReleaseAction.Drop);
         // The choice of copies that make room can change for one pass, while other nodes' records are arriving.
         if (!input.Wanted)
-            return attempt.Reason == ReleaseReason.MakeRoom
-                ? Requeue(attempt, now, UnwantedText) : Withdraw(attempt, now, UnwantedText);
+            return input.IsForFirstCopy ? Requeue(attempt, now, UnwantedText) : Withdraw(attempt, now, UnwantedText);
         if (input.DeadlinePassed) return new ReleaseStep(attempt, ReleaseAction.CompleteUnproven);
         return attempt.Phase switch
         {
@@ -254,7 +252,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
         if (proven >= needed && commit is not null) return Requeue(attempt, now, commit);
         var why = $"other nodes proved that they hold only {proven} of the {needed} copies needed";
         // Another holder has made room first, which is no reason to keep the beneficiary waiting for hours.
-        var isOvertaken = attempt.Reason == ReleaseReason.MakeRoom && CountSeen(input) < needed;
+        var isOvertaken = input.IsForFirstCopy && CountSeen(input) < needed;
         return input.IsFullProofRunning || isOvertaken ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
     }
 

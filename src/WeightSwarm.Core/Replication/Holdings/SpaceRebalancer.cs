@@ -57,10 +57,14 @@ internal sealed class SpaceRebalancer(
         _unfinished.RemoveAll(replica => !IsStillSpare(replica, view));
         var planned = _round is { Unproven: [] } && hasGainedSpace ? room!.Releases : [];
         // Other nodes' releases change how many replicas can be proved, so the latest plan decides that.
-        var latest = planned.ToLookup(replica => (replica.Model, replica.Slice));
+        if (room is not null) IsForFirstCopy = room.IsForFirstCopy;
+        var latest = (IsForFirstCopy ? planned : []).ToLookup(replica => (replica.Model, replica.Slice));
         var unfinished = _unfinished.Select(replica => latest[(replica.Model, replica.Slice)].FirstOrDefault(replica));
         _selected = isAllowed ? [.. unfinished.UnionBy(planned, replica => (replica.Model, replica.Slice))] : [];
     }
+
+    /// <summary>The <see cref="RoomToMake.IsForFirstCopy"/> of the latest room that this node was asked for.</summary>
+    public bool IsForFirstCopy { get; private set; }
 
     /// <summary>Returns the model for which a local model's replicas are released; null if they are not.</summary>
     public Hash256? FindBeneficiary(Hash256 model) =>

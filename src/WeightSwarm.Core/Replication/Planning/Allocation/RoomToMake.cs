@@ -13,6 +13,12 @@ internal sealed record RoomToMake(
     Hash256 Beneficiary, ImmutableArray<int> Slices, ImmutableArray<DeletableReplica> Releases)
 {
     /// <summary>
+    /// Whether the beneficiary has no copy yet. Only then do releases persist through other nodes' changing records,
+    /// which can free more space than the copy needs.
+    /// </summary>
+    public bool IsForFirstCopy { get; init; }
+
+    /// <summary>
     /// Returns a node's share for the most urgent copy that it must make room for; null if there is none.
     /// </summary>
     public static RoomToMake? Find(SpaceAllocation allocation, int node)
@@ -27,6 +33,9 @@ internal sealed record RoomToMake(
             select new DeletableReplica(
                 release.Spare.Model.View.Entry.ModelId, slice, release.Spare.CopiesToLeave, beneficiary);
         var held = copy.Model.Runs.Where(run => copy.Includes(run) && !run.Replicas.Keepers.IsEmpty);
-        return new(beneficiary, [.. held.SelectMany(run => run.Slices)], [.. releases]);
+        return new(beneficiary, [.. held.SelectMany(run => run.Slices)], [.. releases])
+        {
+            IsForFirstCopy = copy.Copies == 0,
+        };
     }
 }

@@ -174,7 +174,8 @@ internal sealed class SpaceAllocation
         }
         if (untriedBytes > 0) placement = _placer.Place(copy, room, tier: 0);
         // Giving up now would withdraw the other nodes' releases, and let the released slices be fetched again.
-        copy.Model.MissingBytes = Math.Max(0, placement.MissingBytes - _space.GetJustFreedBytes(copy));
+        var freedBytes = copy.Copies == 0 ? _space.GetJustFreedBytes(copy) : 0;
+        copy.Model.MissingBytes = Math.Max(0, placement.MissingBytes - freedBytes);
         if (copy.Model.MissingBytes > 0) return null;
         placement = KeepUnneeded(copy, chosen, room) ?? placement;
         foreach (var spare in chosen)
