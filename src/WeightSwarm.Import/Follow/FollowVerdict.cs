@@ -72,6 +72,6 @@ public enum FollowCode
     Waiting,
     /// <summary>Another repository has taken the name, so a curator must decide.</summary>
     NewOwner,
-    /// <summary>It is catalogued, but nodes have yet to fetch some of it from the hub.</summary>
+    /// <summary>The model is catalogued, but some of its slices have no holder yet.</summary>
     Arriving,
 }

@@ -4,7 +4,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>What the network lacks of a model that was published before every slice had a holder.</summary>
+/// <summary>The missing slices of a model that was published before every slice had a holder.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Missing">The slices without a holder; never empty.</param>
 /// <param name="IsExpected">Whether the origin may still supply them. If not, the model is lost.</param>

@@ -17,7 +17,7 @@ public sealed record PlannedAddition(string Name, string Licence, long Bytes, in
 /// <summary>A model that would give up <paramref name="Copies"/> whole copies, at least one.</summary>
 public sealed record YieldingModel(CatalogueEntry Entry, int Copies);
 
-/// <summary>What the planner's <see cref="SpaceAllocation"/> would give to a <see cref="PlannedAddition"/>.</summary>
+/// <summary>The predicted <see cref="SpaceAllocation"/> for a <see cref="PlannedAddition"/>.</summary>
 /// <param name="Copies">The whole copies that it can get, up to its target, if nodes make room.</param>
 /// <param name="MissingBytes">The size of the slices of its first copy that have no place; 0 if all have one.</param>
 /// <param name="Yielding">The models that would give up copies for it.</param>
