@@ -10,6 +10,8 @@ import termios
 
 SILENCE_SECONDS = 120
 ESCAPES = re.compile(r"\x1b(\[[0-9;?]*[A-Za-z]|\][^\x07\x1b]*(\x07|\x1b\\)|[78=>])|\r")
+# A progress bar hides the cursor, and erases itself before it shows it again. Only a slow command draws one.
+PROGRESS_BAR = re.compile(r"\x1b\[\?25l.*?(\x1b\[\?25h|\Z)", re.DOTALL)
 PROMPT = re.compile(r"<exit (\d+)>\$ \Z")
 
 
@@ -53,7 +55,7 @@ class Terminal:
             if not select.select([self._master], [], [], SILENCE_SECONDS)[0]:
                 raise TimeoutError(f"the command hangs, or asks an unexpected question: {received[-200:]!r}")
             received += os.read(self._master, 65536)
-            text = ESCAPES.sub("", received.decode(errors="replace"))
+            text = ESCAPES.sub("", PROGRESS_BAR.sub("", received.decode(errors="replace")))
             found = end.search(text)
             complete = len(text) if found else text.rfind("\n") + 1
             sys.stdout.write(text[shown:complete])
