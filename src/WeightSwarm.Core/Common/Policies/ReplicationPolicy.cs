@@ -26,6 +26,9 @@ public sealed record ReplicationPolicy(int Copies, TimingProfile Timings, Failur
     /// </summary>
     public bool RescuesSingleCopies { get; init; }
 
+    /// <summary>The replicas that a handover leaves when the network cannot meet the target.</summary>
+    internal const int HandoverFloor = 2;
+
     /// <summary>The fewest replicas that making room leaves, except in a rescue: half the target, or three.</summary>
     public int RebalanceFloor => Math.Max(3, (Copies + 1) / 2);
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Holdings;
@@ -5,12 +6,14 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>Selects the copies to give up for some space, by their <see cref="CopyValue"/>.</summary>
 public static class CopySelector
 {
-    /// <summary>Selects copies to hand over. That loses nothing, so all pinned models stay longest.</summary>
+    /// <summary>
+    /// Selects copies to hand over: fragments, and then whole copies of the models that have the most. That loses
+    /// nothing, so all pinned models stay longest.
+    /// </summary>
     public static List<ValuedCopy> SelectForHandover(IReadOnlyList<ValuedCopy> copies, long bytes)
     {
         var selection = new Selection(copies, bytes);
-        // An earlier choice may never find a home, so it must not hold up a slice that can go now.
-        selection.Take(OrderEquals(copies.OrderBy(copy => copy.IsPinned).ThenBy(copy => copy.Surplus < 0)));
+        selection.TakeByModel(copies, copy => (copy.IsPinned, GetCost(copy)));
         return selection.Chosen;
     }
 
@@ -21,25 +24,24 @@ public static class CopySelector
     public static List<ValuedCopy> SelectForErasure(IReadOnlyList<ValuedCopy> copies, long bytes)
     {
         var selection = new Selection(copies, bytes);
-        selection.Take(OrderEquals(copies.Where(copy => !copy.MayBeLast).OrderBy(copy => copy.Value)));
-        var ranks = copies.Where(copy => copy.MayBeLast)
-            .GroupBy(copy => (copy.Value == CopyValue.LastOfPinned, copy.IsOutsidePreview, copy.Value));
-        foreach (var rank in ranks.OrderBy(rank => rank.Key))
-        {
-            // One missing slice loses a model: prefer the smallest model that is enough, and else the largest.
-            var missing = selection.MissingBytes;
-            var models = rank.GroupBy(copy => copy.Model)
-                .Select(model => (Copies: model, Bytes: model.Sum(copy => copy.Bytes)))
-                .OrderBy(model => (model.Bytes < missing, Math.Abs(model.Bytes - missing), model.Copies.Key));
-            selection.Take(models.SelectMany(model => model.Copies.OrderBy(copy => copy.Slice)));
-        }
+        selection.TakeByModel(copies.Where(copy => !copy.MayBeLast), copy => (copy.Value, GetCost(copy)));
+        selection.TakeByModel(
+            copies.Where(copy => copy.MayBeLast),
+            copy => (copy.Value == CopyValue.LastOfPinned, copy.IsOutsidePreview, copy.Value));
         selection.SpareNeedlessVictims();
         return selection.Chosen;
     }
 
-    private static IEnumerable<ValuedCopy> OrderEquals(IOrderedEnumerable<ValuedCopy> copies) => copies
-        .ThenByDescending(copy => copy.IsLeaving).ThenByDescending(copy => copy.Surplus)
-        .ThenBy(copy => copy.Model).ThenBy(copy => copy.Slice);
+    /// <summary>
+    /// Returns a sort key. An earlier choice stands, because a change starts the wait again, but it must not hold up a
+    /// slice that can go sooner.
+    /// </summary>
+    private static (int, bool, bool, bool, int) GetCost(ValuedCopy copy)
+    {
+        var isSpare = copy.Surplus >= 0;
+        var belowFloor = isSpare ? 0 : Math.Max(0, ReplicationPolicy.HandoverFloor - copy.Copies);
+        return (belowFloor, !isSpare, !copy.IsLeaving, !copy.IsFragment, -(isSpare ? copy.Surplus : copy.Copies));
+    }
 
     private sealed class Selection(IReadOnlyList<ValuedCopy> all, long wantedBytes)
     {
@@ -49,9 +51,25 @@ public static class CopySelector
 
         public List<ValuedCopy> Chosen { get; } = [];
 
-        public long MissingBytes { get; private set; } = wantedBytes;
+        private long MissingBytes { get; set; } = wantedBytes;
 
-        public void Take(IEnumerable<ValuedCopy> ordered)
+        /// <summary>
+        /// Takes copies in the order of their ranks. One missing slice spoils a whole copy, so within a rank it prefers
+        /// the smallest model that is enough, and else the largest.
+        /// </summary>
+        public void TakeByModel<TRank>(IEnumerable<ValuedCopy> copies, Func<ValuedCopy, TRank> getRank)
+        {
+            foreach (var rank in copies.GroupBy(getRank).OrderBy(rank => rank.Key))
+            {
+                var missing = MissingBytes;
+                var models = rank.GroupBy(copy => copy.Model)
+                    .Select(model => (Copies: model, Bytes: model.Sum(copy => copy.Bytes)))
+                    .OrderBy(model => (model.Bytes < missing, Math.Abs(model.Bytes - missing), model.Copies.Key));
+                Take(models.SelectMany(model => model.Copies.OrderBy(copy => copy.Slice)));
+            }
+        }
+
+        private void Take(IEnumerable<ValuedCopy> ordered)
         {
             foreach (var copy in ordered.TakeWhile(_ => MissingBytes > 0))
             {

@@ -44,8 +44,14 @@ public sealed record ValuedCopy(Hash256 Model, int Slice, long Bytes, CopyValue 
     /// <summary>Whether the owner has pinned the model.</summary>
     public bool IsPinned { get; init; }
 
-    /// <summary>The copies on other nodes minus the target; negative if they are too few.</summary>
+    /// <summary>The copies that stay on other nodes, including those that are asleep.</summary>
+    public int Copies { get; init; }
+
+    /// <summary>The <see cref="Copies"/> minus the target; negative if they are too few.</summary>
     public int Surplus { get; init; } = int.MinValue;
+
+    /// <summary>Whether the model has as many whole copies without it.</summary>
+    public bool IsFragment { get; init; }
 
     /// <summary>Whether it is already being handed over, or is not advertised.</summary>
     public bool IsLeaving { get; init; }
@@ -75,14 +81,17 @@ public sealed record ValuedCopy(Hash256 Model, int Slice, long Bytes, CopyValue 
             : existing.Count < entry.Slices ? CopyValue.LastOfIncomplete
             : model.Origin.HasChanged ? CopyValue.LastOfVanished : CopyValue.Last;
         var last = ErasureRule.FindLastCopies(view, model, now);
+        // A holder's night must not change the choice.
+        var awake = new PeerReplicaFinder(PeerReplicaFinder.AssumeSleepersOnline(view, now), view.Self, now);
         List<ValuedCopy> copies = [];
         foreach (var (first, count) in ColocatedSliceRange.Split(model, view))
         {
             var others = finder.Read(entry.ModelId, first)!;
-            var surplus = ReleaseProcedure.CountSeen(others) - others.Target;
+            var isSpare = ReleaseProcedure.CountSeen(others) >= others.Target;
+            var staying = ReleaseProcedure.CountSeen(awake.Read(entry.ModelId, first)!);
             var value = lastValue;
             if (others.Holders.Any(holder => holder.Counts))
-                value = isPinned ? CopyValue.Pinned : surplus >= 0 ? CopyValue.Spare : CopyValue.BelowTarget;
+                value = isPinned ? CopyValue.Pinned : isSpare ? CopyValue.Spare : CopyValue.BelowTarget;
             // A pinned model is not staked on a copy that is being given up, or whose holder has left.
             else if (isPinned ? !last.Contains(first) : !others.Holders.IsEmpty) value = CopyValue.Unconfirmed;
 
@@ -93,10 +102,12 @@ public sealed record ValuedCopy(Hash256 Model, int Slice, long Bytes, CopyValue 
                 copies.Add(new ValuedCopy(entry.ModelId, slice, entry.GetSliceBytes(slice), value)
                 {
                     IsPinned = isPinned,
-                    Surplus = surplus,
+                    Copies = staying,
+                    Surplus = staying - others.Target,
                     IsLeaving = !isStaying,
                 });
         }
-        return copies;
+        var whole = copies.Min(copy => copy.Copies + (copy.IsLeaving ? 0 : 1));
+        return copies.ConvertAll(copy => copy with { IsFragment = copy.Copies >= whole });
     }
 }
