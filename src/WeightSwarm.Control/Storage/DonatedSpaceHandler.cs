@@ -117,9 +117,12 @@ public sealed class DonatedSpaceHandler(
             reply.Notes.Add(
                 $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
         if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
-        if (bytes > 0)
-            reply.Notes.AddRange(
-                FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation), network.IsFounder));
+        var view = await swarm.GetViewAsync(cancellation);
+        if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(view, network.IsFounder));
+        var leaving = operations.Handovers.Where(each => each.Folder == result.Donation?.Path);
+        if (view is not null && request.DeadlineS == 0)
+            reply.Scarce.AddRange(
+                reporter.CreateExplainer(view).ListScarce([.. leaving.Select(each => (each.Model, each.Slice))]));
         return reply;
     }
 

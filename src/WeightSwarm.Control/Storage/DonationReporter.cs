@@ -1,6 +1,7 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Control.Storage;
 public sealed class DonationReporter(
     SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store,
     IReplicaOperations operations, NetworkMembershipService network, PortForwardingAdvice ports,
-    FormerCopyService formerCopies) : IControlHandler, IStatusSource
+    FormerCopyService formerCopies, OneCopyConsents consents) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Donations", ReportAsync)];
@@ -61,6 +62,8 @@ public sealed class DonationReporter(
         var (drain, donations) = (store.Values.Drain.Get(), await GetDonationsAsync(cancellation));
         var view = await swarm.GetViewAsync(cancellation);
         List<string> advice = view is null ? [] : CreateExplainer(view).ExplainDrain(drain);
+        var scarce = view is null || drain?.DeadlineMs is not null ? []
+            : CreateExplainer(view).ListScarce([.. ModelBlockingDrain.ListDonated(view)]);
         return new DrainReply
         {
             Draining = drain is not null,
@@ -73,13 +76,17 @@ public sealed class DonationReporter(
             Releases = { donations.Releases },
             Trash = { donations.Trash },
             Advice = { donations.Warnings, advice },
+            Scarce = { scarce },
         };
     }
 
     internal BlockedDrainExplainer CreateExplainer(SwarmView view)
     {
         var isCurator = swarm.Current is { } status && AdviceContext.Curates(status, clock.Now);
-        return new(view, clock.Now, new AdviceContext(network.IsFounder, ports.Text, isCurator), table);
+        return new(view, clock.Now, new AdviceContext(network.IsFounder, ports.Text, isCurator), table)
+        {
+            MayLeaveOneCopy = consents.List(),
+        };
     }
 
     private IEnumerable<TrashInfo> ListTrash()

@@ -15,7 +15,17 @@ public sealed class DrainHandler(
     IReplicaOperations operations, Clock clock) : IControlHandler
 {
     /// <inheritdoc/>
-    public IEnumerable<Rpc> Rpcs => [new("Drain", DrainAsync)];
+    public IEnumerable<Rpc> Rpcs => [new("Drain", DrainAsync), new("LeaveOneCopy", LeaveOneCopyAsync)];
+
+    /// <summary>Records the owner's consent that the running handovers of some models leave one copy.</summary>
+    /// <exception cref="CommandException">An id is malformed.</exception>
+    public async Task<LeaveOneCopyReply> LeaveOneCopyAsync(LeaveOneCopyRequest request, CancellationToken cancellation)
+    {
+        var models = request.Models.Select(id => Hash256.TryParseHex(id, out var model) ? model
+            : throw new CommandException(ErrorCode.NoSuchModel, "a model's id must have 64 hexadecimal digits"));
+        await operations.LeaveOneCopyAsync([.. models]).WaitAsync(cancellation);
+        return new LeaveOneCopyReply();
+    }
 
     /// <summary>Starts, shows or cancels the drain.</summary>
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Reports the owner's handovers that no other node can complete, and that no deadline will end.</summary>
 public sealed class HandoverDiagnostics(
     SwarmHandle swarm, NodeStore store, DonationReporter reporter, IReplicaOperations operations,
-    IReadOnlyReplicaTable table) : IDiagnosticSource
+    IReadOnlyReplicaTable table, OneCopyConsents consents) : IDiagnosticSource
 {
     // A check visits every waiting slice, so its result is reused for a second for each this many.
     private const int SlicesPerSecond = 500;
@@ -41,7 +41,8 @@ public sealed class HandoverDiagnostics(
         if (slices == 0) return [];
 
         // A new or cancelled order must show at once.
-        List<object?> orders = [drain, operations.Handovers.IsEmpty, .. unshared, .. store.Donations.List()];
+        List<object?> orders =
+            [drain, operations.Handovers.IsEmpty, consents.List().Count, .. unshared, .. store.Donations.List()];
         if (_last is { } last && now.MonotonicMs < last.ExpiresMs && last.Orders.SequenceEqual(orders))
             return last.Problems;
 
@@ -57,13 +58,14 @@ public sealed class HandoverDiagnostics(
         if (store.Values.Drain.Get() is { } drain)
         {
             if (drain.DeadlineMs is null)
-                yield return Create("", explainer.Explain([.. ModelBlockingDrain.ListDonated(view)], [Handover.Drain]));
+                yield return Create(
+                    "", explainer.Explain([.. ModelBlockingDrain.ListDonated(view)], [Handover.Drain], "drain"));
             yield break;
         }
         foreach (var folder in operations.Handovers.GroupBy(each => each.Folder, each => (each.Model, each.Slice)))
             if (reporter.ListDonations().FirstOrDefault(each => each.Path == folder.Key) is { DeadlineMs: 0 } donation
                 && Handover.From(donation) is { } handover)
-                yield return Create(folder.Key, explainer.Explain([.. folder], [handover]));
+                yield return Create(folder.Key, explainer.Explain([.. folder], [handover], handover.Arguments));
         foreach (var model in store.Unshared.List()) yield return CheckUnshared(model, view, explainer);
     }
 
@@ -72,7 +74,7 @@ public sealed class HandoverDiagnostics(
         if (table.Find(model) is not { InPlace: false } replica || store.Unshared.GetRule(model) is not { } rule)
             return null;
         List<(Hash256, int)> slices = [.. replica.Held.Slices.Select(slice => (model, slice))];
-        var advice = explainer.Explain(slices, []);
+        var advice = explainer.Explain(slices, [], $"unshare {model}");
         if (advice.Count == 0) return null;
 
         var (id, name) = (model.ToString(), replica.Entry.Model);

@@ -55,8 +55,12 @@ public sealed class UnsharePreviewer(
         }
         reply.LastCommits.AddRange(view.ListLastCommits(model).Select(one => one.ShortName));
         if (!deletes)
-            reply.Advice.AddRange(reporter.CreateExplainer(view)
-                .ExplainModel([.. slices.Distinct().Select(slice => (entry.ModelId, slice))]));
+        {
+            List<(Hash256, int)> leaving = [.. slices.Distinct().Select(slice => (entry.ModelId, slice))];
+            var explainer = reporter.CreateExplainer(view);
+            reply.Advice.AddRange(explainer.Explain(leaving, []).Select(advice => advice.Text));
+            reply.Scarce.AddRange(explainer.ListScarce(leaving));
+        }
         // An offline holder may return, so it is no reason to give the model up.
         reply.LastCopy = localModels.SelectMany(local => local.Verified.Slices).Any(
             slice => !model.Holders.Any(holder => holder.Node != view.Self && holder.Verified.Contains(slice)));

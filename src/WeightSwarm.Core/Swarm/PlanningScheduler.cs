@@ -48,8 +48,8 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         _hasNewDemand |= changed.Demands.ExceptBy(_demands.Select(GetKey), GetKey).Any();
         _demands = changed.Demands;
 
-        static (string, ReleaseReason, bool) GetKey(FreeUpSpaceRequest demand) =>
-            (demand.Donation, demand.Reason, demand.DeadlineUnixMs.HasValue);
+        static (string, ReleaseReason, bool, int) GetKey(FreeUpSpaceRequest demand) =>
+            (demand.Donation, demand.Reason, demand.DeadlineUnixMs.HasValue, demand.MayLeaveOneCopy.Count);
     }
 
     private static bool MayAffectPlan(CoreInput input) => input is not (CoreInput.Tick

@@ -73,6 +73,7 @@ internal static class StorageServices
         .AddSingleton<DonatedModelFolders>()
         .AddSingleton<CopyProofs>()
         .AddSingleton<OwnerDeadlines>()
+        .AddSingleton<OneCopyConsents>()
         .AddSingleton<DeletionOrders>()
         .AddSingleton<ErasureEvidence>()
         .AddSingleton<ErasureGate>()

@@ -90,6 +90,12 @@ internal static class DonateCommand
         if (request is { Bytes: 0, Share: 0, DeadlineS: 0, TakeOver: false } && session.CanAsk && !options.Yes)
             request.Erase.Add(await FormerCopyPrompt.AskAsync(session, request.Path));
         var reply = await DonateAsync(request, options.Yes, session, machine);
+        if (!options.Yes && await OneCopyPrompt.AskAsync(session, reply.Scarce))
+        {
+            var notes = reply.Notes;
+            reply = await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
+            reply.Notes.Add(notes);
+        }
         if (request.Path.Length == 0 && DonationFolderPrompt.GetWarning(reply) is { } warning)
         {
             if (session.Json) reply.Warnings.Add(warning);

@@ -37,18 +37,23 @@ internal static class DrainCommand
     private static async Task<ExitCode> StartAsync(DrainRequest request, bool shouldConfirm, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        if (shouldConfirm && session.CanAsk)
+        if (!shouldConfirm || !session.CanAsk)
+            return Print(session, await daemon.Client.DrainAsync(request, daemon.Unary()));
+
+        var show = new DrainRequest { Action = DrainAction.Show };
+        var drain = await daemon.Client.DrainAsync(show, daemon.Unary());
+        var (wasDraining, scarce) = (drain.Draining, drain.Scarce);
+        if (wasDraining) await OneCopyPrompt.AskAsync(session, scarce);
+        else
         {
-            var drain = await daemon.Client.DrainAsync(new DrainRequest { Action = DrainAction.Show }, daemon.Unary());
-            if (drain.Draining)
-            {
-                Print(session, drain);
-                session.PrintHint("To stop the handover and keep the remaining data: weightswarm drain cancel");
-                return ExitCode.Ok;
-            }
             Confirm(session, drain);
+            drain = await daemon.Client.DrainAsync(request, daemon.Unary());
+            await OneCopyPrompt.AgreeAsync(session, scarce);
         }
-        return Print(session, await daemon.Client.DrainAsync(request, daemon.Unary()));
+        Print(session, scarce.Count == 0 ? drain : await daemon.Client.DrainAsync(show, daemon.Unary()));
+        if (wasDraining)
+            session.PrintHint("To stop the handover and keep the remaining data: weightswarm drain cancel");
+        return ExitCode.Ok;
     }
 
     private static ExitCode Print(CliSession session, DrainReply reply) =>
@@ -64,6 +69,7 @@ internal static class DrainCommand
                 "meantime.");
         if (drain.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
         text.Notes(drain.Advice);
+        OneCopyPrompt.Describe(session, drain.Scarce);
         text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!session.Confirm("Start the handover?"))
             throw new CommandException(ErrorCode.NotConfirmed, "nothing was changed");

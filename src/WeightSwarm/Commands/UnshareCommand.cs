@@ -58,6 +58,7 @@ internal static class UnshareCommand
         Confirm(previews.FindAll(UnshareConsent.IsNeeded), options, session);
         session.BeginChange("weightswarm ls");
         var output = new UnshareOutput();
+        List<ScarceModel> scarce = [];
         try
         {
             foreach (var preview in previews)
@@ -70,6 +71,7 @@ internal static class UnshareCommand
                 };
                 // No timeout: deleting terabytes can take minutes.
                 var reply = await daemon.Client.UnshareAsync(request, daemon.Streaming());
+                scarce.AddRange(reply.Scarce);
                 if (session.Json && options.Models.Length != 1) output.Models.Add(reply);
                 else session.Print(reply, text => WriteText(text, reply));
             }
@@ -79,6 +81,8 @@ internal static class UnshareCommand
             // A script must learn what was removed before a failure too.
             if (output.Models.Count > 0) session.Print(output, _ => { });
         }
+        if (!options.Yes && await OneCopyPrompt.AskAsync(session, scarce))
+            session.PrintHint("To follow the handover: weightswarm donations");
         return ExitCode.Ok;
     }
 

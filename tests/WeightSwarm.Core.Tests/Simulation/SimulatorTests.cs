@@ -84,6 +84,15 @@ public sealed class SimulatorTests
     public void AdmittedModel_InAFullNetwork_GetsAWholeCopy() =>
         AssertPasses("origin-only-full", firstSeed: 3, lastSeed: 11);
 
+    /// <summary>Owners get their space back although the target cannot be met, but never below two copies.</summary>
+    [Theory]
+    [InlineData("leave")]
+    [InlineData("leave-halves")]
+    [InlineData("leave-all")]
+    [InlineData("leave-asleep")]
+    [Trait("takes", "medium")]
+    public void FriendsTakeSpaceBack_Passes(string name) => AssertPasses(name, firstSeed: 1, lastSeed: 2);
+
     private static void AssertPasses(string name, ulong firstSeed, ulong lastSeed, int? nodes = null)
     {
         var command = $"tests/simulate run {name}{(nodes is null ? "" : $" --nodes {nodes}")}";

@@ -47,27 +47,20 @@ public sealed class UnshareTests
     }
 
     [Fact]
-    public async Task Unshare_WithTooFewNodes_SaysSoAtOnce_AndItsRemedySparesOtherModels()
+    public async Task Unshare_WithOneOtherHome_SaysSoAtOnce_AndEndsOnceASecondDonates()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3);
         await swarm.DonateAsync(1, "50MB");
-        await swarm.DonateAsync(2, "50MB");
-        foreach (var (seed, name) in new[] { Model, "org/other" }.Index())
-        {
-            await swarm.AddAsync(0, ModelFolder.Create(swarm.At($"{seed}"), seed, shards: 1, ModelFolder.MiB), name);
-            await swarm.WaitForCopiesAsync(swarm[1], name, 3);
-        }
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
 
         var output = await UnshareAsTextAsync(swarm[1]);
 
         Assert.Contains($"cannot finish handing over {Model}:", output, StringComparison.Ordinal);
         Assert.DoesNotMatch("will be deleted|withdraw", output);
-        await swarm[0].AskAsync(ReadCommand(output, "network set"));
-        await swarm.UntilAsync(
-            async () => (await swarm[1].AskAsync("donations")).GetProperty("trash").GetArrayLength() > 0,
-            "the handover to finish", Model);
-        var other = (await swarm[0].RunAsync("health", "org/other")).Json.GetProperty("models")[0];
-        Assert.Equal(3, other.GetProperty("target_copies").GetInt32());
+        await swarm.DonateAsync(2, "50MB");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the handover to end", Model);
+        await swarm.WaitUntilHeldAsync(swarm[2], Model);
     }
 
     [Fact]

@@ -27,6 +27,9 @@ internal static class ScenarioList
         new Liars("liars", 30), new Liars("liars-3", 3), new Outsourcing(), new MixedSources(),
         new FewFriends("friends-2", 2, 90), new FewFriends("friends-3", 3, 90), new FewFriends("friends-5", 5, 90),
         new FewFriends("friends-10", 10, 90), new FewFriends("friends-short", 5, 16),
+        new FriendsLeaving("leave", [100, 50, 0], 2), new FriendsLeaving("leave-halves", [50, 50], 2),
+        new FriendsLeaving("leave-all", [0, 0, 0], 2) { IsBlocked = true },
+        new FriendsLeaving("leave-asleep", [100, 0], 3) { HasSleeper = true },
         new Steady("steady-100", 100, 30, 36), new Steady("steady-day", 100, 1, 36), new Steady("steady-4", 100, 4, 36),
         new Steady("steady-1k", 1_000, 1, 36), new Steady("steady-10k", 10_000, 1, 100),
     ];
@@ -45,7 +48,7 @@ internal static class ScenarioList
         "small-disks", "small-disks-slow", "shrink", "mounts", "trim", "trim-flap", "drain", "drain-30", "liars-3",
         "outsource", "squatters", "squatters-lie", "whole-copies", "consolidate",
         "pin", "full", "full-pinned", "full-off", "overcommitted", "vanished", "sources", "origin-only",
-        "origin-only-full",
+        "origin-only-full", "leave", "leave-halves", "leave-all", "leave-asleep",
     ];
 
     /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, friends, all).</summary>

@@ -48,7 +48,10 @@ internal sealed class Releases(SimWorld world)
         });
     }
 
-    /// <summary>Releases a slice and checks I1 and I2: a proven release must leave the replica target met.</summary>
+    /// <summary>
+    /// Releases a slice and checks I1 and I2: a proven release must leave the replica target met. A handover may leave
+    /// two copies instead, unless another node has ample room.
+    /// </summary>
     public void Release(SimNode node, CoreOutput.TrashSliceRequest release)
     {
         var key = (release.Model, release.Slice);
@@ -63,6 +66,8 @@ internal sealed class Releases(SimWorld world)
             ? world.GetEntry(release.Model).Copies : world.Policy.Copies;
         var makesRoom = release.Reason == ReleaseReason.MakeRoom;
         if (makesRoom) target = world.Policy.RescuesSingleCopies ? 2 : Math.Max(3, (target + 1) / 2);
+        else if (release.Reason != ReleaseReason.Trim && !world.Nodes.Any(other => CouldTake(other, node, key)))
+            target = Math.Min(target, 2);
         if (!release.Unproven && left < target - FakeDomains)
             throw new ScenarioFailedException(
                 $"I2: node {node.Number} releases slice {release.Slice} and leaves {left} of {target} copies");
@@ -74,6 +79,11 @@ internal sealed class Releases(SimWorld world)
             if (node.Incarnation == incarnation) DeleteFromTrash(node, key);
         });
     }
+
+    private bool CouldTake(SimNode other, SimNode releaser, (Hash256 Model, int Slice) key) =>
+        other != releaser && other is { Up: true, IsDraining: false, Disk.IsFull: false, Disk.Mounted: true }
+        && !other.Disk.Has(key.Model, key.Slice)
+        && other.Disk.QuotaBytes >= 2 * world.Entries.Sum(entry => entry.Bytes);
 
     /// <summary>
     /// A corrupt replica can be released and does not lower the count. One never held cannot be released.

@@ -59,6 +59,8 @@ internal sealed class SimNode
     public long UsualAbsenceMs { get; set; }
     /// <summary>Whether transfers are paused, as at the monthly cap. The node still gossips.</summary>
     public bool IsPaused { get; set; }
+    public bool IsDraining { get; private set; }
+
     /// <summary>The owner's upload limit, or null for the full speed of the line.</summary>
     public long? UpBytesPerSecond { get; set; }
     /// <summary>Attacker logic that replaces the core, or null for an honest node.</summary>
@@ -194,6 +196,7 @@ internal sealed class SimNode
 
     public void UpdateDescription(bool draining = false)
     {
+        IsDraining = draining;
         var port = _world.Net.Topology.BehindNat[Number] ? 0 : 7000;
         var address = _world.Net.GetAddress(Number).Address;
         Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(

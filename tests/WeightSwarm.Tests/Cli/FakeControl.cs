@@ -79,6 +79,12 @@ internal sealed class FakeControl : V1.Control.ControlBase
     public override Task<DrainReply> Drain(DrainRequest request, ServerCallContext context) =>
         ReplyOnceAsync<DrainReply>(request, context);
 
+    public override Task<LeaveOneCopyReply> LeaveOneCopy(LeaveOneCopyRequest request, ServerCallContext context)
+    {
+        RecordRequest(request);
+        return Task.FromResult(new LeaveOneCopyReply());
+    }
+
     public override Task Add(AddRequest request, IServerStreamWriter<AddEvent> stream, ServerCallContext context) =>
         OnAdd is null ? StreamRepliesAsync(request, stream, context)
             : stream.WriteAsync(new AddEvent { Result = OnAdd(request) }, context.CancellationToken);

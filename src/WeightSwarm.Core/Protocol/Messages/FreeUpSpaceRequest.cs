@@ -38,4 +38,10 @@ public sealed record FreeUpSpaceRequest(
 {
     /// <summary>Whether one proved copy on another node is enough, in place of the model's target.</summary>
     public bool AcceptsOneCopy { get; init; }
+
+    /// <summary>Whether the target must be proved even if no other node can take a further copy.</summary>
+    public bool NeedsTarget { get; init; }
+
+    /// <summary>The models that the owner agrees to leave with one copy, if no node can take a second.</summary>
+    public ImmutableSortedSet<Hash256> MayLeaveOneCopy { get; init; } = [];
 }

@@ -35,6 +35,8 @@ internal sealed record ReleaseInput
     public bool IsFragment { get; init; }
     /// <summary>Whether the release makes room for the first copy of another model.</summary>
     public bool IsForFirstCopy { get; init; }
+    /// <inheritdoc cref="ReleaseCandidate.IsOwnerRequested"/>
+    public bool IsHandover { get; init; }
     /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
     public bool Wanted { get; init; } = true;
     /// <summary>
@@ -44,12 +46,12 @@ internal sealed record ReleaseInput
     public bool DeadlinePassed { get; init; }
     /// <summary>
     /// The number of replicas that must remain on other nodes if this one is deleted to make space for another model,
-    /// or on a volume that stays full; null to require the model's target number.
+    /// on a volume that stays full, or in a network that can make no further copy; null to require the model's target.
     /// </summary>
     public int? CopiesToLeave { get; init; }
     /// <summary>
-    /// The number of which a third may be on nodes on probation. That is none of the two replicas that a rescue leaves.
-    /// The single replica that a full volume leaves may be on any node.
+    /// The number of which a third may be on nodes on probation. That is none, if only two replicas are left. A single
+    /// replica, which only a full volume or the owner's consent leaves, may be on any node.
     /// </summary>
     public int ProbationBasis => CopiesToLeave switch
     {
@@ -73,8 +75,6 @@ internal sealed record ReleaseInput
     public ImmutableArray<NodeId> SlowHolders { get; init; } = [];
     /// <summary>Whether a holder is still proving every piece, so that a missing proof is not its failure.</summary>
     public bool IsFullProofRunning { get; init; }
-    /// <summary>Whether this is one of many releases for the owner, which one interruption hits together.</summary>
-    public bool IsLargeHandover { get; init; }
 
     /// <summary>
     /// Returns how many replicas must exist elsewhere before this one is deleted; normally the target. Deleting a
@@ -82,8 +82,8 @@ internal sealed record ReleaseInput
     /// fragment of the model. When space is short, <see cref="CopiesToLeave"/> overrides the target.
     /// </summary>
     public int GetRequiredReplicas(ReleaseReason reason) =>
-        reason is ReleaseReason.MakeRoom or ReleaseReason.LowSpace ? CopiesToLeave ?? Target
-        : Target + (reason == ReleaseReason.Trim && !IsFragment ? ReleaseProcedure.TrimMargin : 0);
+        reason != ReleaseReason.Trim ? CopiesToLeave ?? Target
+        : Target + (IsFragment ? 0 : ReleaseProcedure.TrimMargin);
 
     /// <summary>
     /// Returns how many of those replicas must be on nodes that confirm each of the <see cref="Commits"/>. An owner who

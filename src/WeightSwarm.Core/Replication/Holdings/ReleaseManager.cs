@@ -79,35 +79,51 @@ internal sealed class ReleaseManager(
     {
         if (view is null) return [];
         var finder = _selector.CreateFinder(view, now);
-        var requested = _demands.SelectMany(demand => _selector.Preview(demand, finder).Select(key =>
-            new ReleaseAttempt
-            {
-                Model = key.Model,
-                Slice = key.Slice,
-                Reason = demand.Reason,
-                DueMs = 0,
-                StatusText = "just requested",
-            }));
+        var requested = _selector.SelectRequested(_demands, finder);
+        var added = requested.Select(each => new ReleaseAttempt
+        {
+            Model = each.Key.Model,
+            Slice = each.Key.Slice,
+            Reason = each.Value.Reason,
+            DueMs = 0,
+            StatusText = "just requested",
+        });
         return
         [
-            .. _releases.Values.UnionBy(requested, attempt => (attempt.Model, attempt.Slice))
-                .OrderBy(attempt => (attempt.Model, attempt.Slice))
-                .Select(attempt => GetStatus(attempt, ReadInput(finder, attempt), now)),
+            .. from attempt in _releases.Values.UnionBy(added, attempt => (attempt.Model, attempt.Slice))
+               let key = (attempt.Model, attempt.Slice)
+               orderby key
+               let candidate = requested.GetValueOrDefault(key) ?? _selector.Find(key.Model, key.Slice)
+               select GetStatus(attempt, candidate, finder),
         ];
     }
 
     private static ReleaseStatus GetStatus(
-        ReleaseAttempt attempt, ReleaseInput? input, Instant now)
+        ReleaseAttempt attempt, ReleaseCandidate? candidate, PeerReplicaFinder finder)
     {
-        var (copies, needed) = input is null ? (0, 0)
-            : (ReleaseProcedure.CountAvailable(input), input.GetRequiredReplicas(attempt.Reason));
-        var probationEndMs = input is null || attempt.IsPending ? null
-            : ReleaseProcedure.GetProbationEndMs(
-                input.Holders.RemoveAll(holder => !holder.Counts), input.ProbationBasis, needed);
-        return new ReleaseStatus(
-            attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase,
-            Math.Max(0, Math.Max(attempt.DueMs, probationEndMs ?? 0) - now.MonotonicMs), copies, needed,
-            probationEndMs is null ? attempt.StatusText : "waiting for the probation of new nodes to end");
+        var nowMs = finder.Now.MonotonicMs;
+        var status = new ReleaseStatus(
+            attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase, Math.Max(0, attempt.DueMs - nowMs), Copies: 0,
+            Needed: 0, attempt.StatusText);
+        if (ReadInput(finder, attempt, candidate) is not { } input) return status;
+
+        var (copies, needed) = (ReleaseProcedure.CountAvailable(input), input.GetRequiredReplicas(attempt.Reason));
+        status = status with { Copies = copies, Needed = needed };
+        if (attempt.IsPending) return status;
+        var holders = input.Holders.RemoveAll(holder => !holder.Counts);
+        if (ReleaseProcedure.GetProbationEndMs(holders, input.ProbationBasis, needed) is { } endMs)
+            return status with
+            {
+                DueInMs = Math.Max(status.DueInMs, endMs - nowMs),
+                StatusText = "waiting for the probation of new nodes to end",
+            };
+        if (copies >= needed || candidate is not { Takers: [var taker, ..] takers }) return status;
+        var name = finder.View.GetName(taker);
+        return status with
+        {
+            Needed = Math.Min(needed, Math.Max(ReplicationPolicy.HandoverFloor, copies + takers.Length)),
+            StatusText = $"waiting for {(name.Length > 0 ? name : $"node {taker.ShortId}")} to copy it",
+        };
     }
 
     /// <summary>Re-evaluates which model slices to delete. Runs about as often as the planner.</summary>
@@ -195,8 +211,11 @@ internal sealed class ReleaseManager(
         "the model is not in the catalogue, or this node has only just started to track it";
 
     private ReleaseInput? ReadInput(PeerReplicaFinder finder, ReleaseAttempt attempt) =>
-        finder.Read(attempt.Model, attempt.Slice) is { } input
-            ? input with { CopiesToLeave = _selector.Find(attempt.Model, attempt.Slice)?.CopiesToLeave } : null;
+        ReadInput(finder, attempt, _selector.Find(attempt.Model, attempt.Slice));
+
+    private static ReleaseInput? ReadInput(
+        PeerReplicaFinder finder, ReleaseAttempt attempt, ReleaseCandidate? candidate) =>
+        finder.Read(attempt.Model, attempt.Slice) is { } input ? candidate?.ApplyTo(input) ?? input : null;
 
     /// <summary>
     /// Adds this node's own state to the inputs of a deletion. If this node does not track the model, it knows no
@@ -225,7 +244,7 @@ internal sealed class ReleaseManager(
             MayAnnounce = !attempt.IsPending && candidate is not null && MayAnnounce(candidate, known, timings, now),
             MayChallenge = mayChallenge,
             IsFullProofRunning = pacer.IsProving(attempt, known),
-            IsLargeHandover = candidate is { IsOwnerRequested: true } && _releases.Count > MaxPending,
+            IsHandover = candidate is { IsOwnerRequested: true },
         };
     }
 
@@ -318,7 +337,8 @@ internal sealed class ReleaseManager(
         replication.Holdings.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
         // The claim of a finished fetch lasts for up to a day, and would now look like a fetch that has reserved space.
         var subject = RecordBodyCodec.CreateSliceSubject(attempt.Model, attempt.Slice);
-        if (IsForFirstCopy(attempt) && publisher.Find(RecordKind.Claim, subject) is not null)
+        var isAwaited = IsForFirstCopy(attempt) || attempt.Reason is not (ReleaseReason.Trim or ReleaseReason.MakeRoom);
+        if (isAwaited && publisher.Find(RecordKind.Claim, subject) is not null)
             replication.WithdrawStaleClaim(attempt.Model, attempt.Slice);
         outbox.Add(
             new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));

@@ -175,7 +175,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     private ReleaseStep AdvancePending(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
         if (FindInterruption(attempt, input) is { } why)
-            return input.IsLargeHandover ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
+            return input.IsHandover ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
         // The turn must come early enough for the proofs to end within the age that the next check allows.
         if (attempt.Phase == ReleasePhase.Announced && now.MonotonicMs > attempt.DueMs + timings.ClockSkewMs)
             return Requeue(attempt, now, BusyText);
@@ -251,8 +251,8 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
             return new ReleaseStep(attempt, ReleaseAction.None);
         if (proven >= needed && commit is not null) return Requeue(attempt, now, commit);
         var why = $"other nodes proved that they hold only {proven} of the {needed} copies needed";
-        // Another holder has made room first, which is no reason to keep the beneficiary waiting for hours.
-        var isOvertaken = input.IsForFirstCopy && CountSeen(input) < needed;
+        // Another holder has gone first or is asleep, which is no reason to keep someone waiting for hours.
+        var isOvertaken = (input.IsForFirstCopy || input.IsHandover) && CountSeen(input) < needed;
         return input.IsFullProofRunning || isOvertaken ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
     }
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -18,19 +19,43 @@ internal sealed record ReleaseCandidate(
     /// <inheritdoc cref="ReleaseInput.CopiesToLeave"/>
     public int? CopiesToLeave { get; init; }
 
+    /// <summary>
+    /// The replicas that a handover must leave instead of the target, because no other node can take a further one;
+    /// null if one can.
+    /// </summary>
+    public int? Floor { get; init; }
+
+    /// <summary>The nodes whose copies a handover is waiting for.</summary>
+    public ImmutableArray<NodeId> Takers { get; init; } = [];
+
     /// <summary>Whether the cause is local: a drain, a reduced quota, or a full or failing disk.</summary>
     public bool IsOwnerRequested => Reason is not (ReleaseReason.Trim or ReleaseReason.MakeRoom);
+
+    /// <summary>Sets <see cref="ReleaseInput.CopiesToLeave"/>. A floor applies only if more is not in sight.</summary>
+    public ReleaseInput ApplyTo(ReleaseInput input)
+    {
+        if (Floor is not { } floor || CopiesToLeave is not null) return input with { CopiesToLeave = CopiesToLeave };
+        if (floor >= input.Target || ReleaseProcedure.CountSeen(input) >= input.Target) return input;
+        var usual = input with { CopiesToLeave = ReplicationPolicy.HandoverFloor };
+        return ReleaseProcedure.CountSeen(usual) >= ReplicationPolicy.HandoverFloor ? usual
+            : input with { CopiesToLeave = floor };
+    }
 }
 
 /// <summary>
-/// Selects the slices to delete from this node. When the owner wants space back, the best-replicated slices go first. A
+/// Selects the slices to delete from this node. When the owner wants space back, those that cost least go first. A
 /// replica that has been surplus for a week is also selected, unless the URL that its model came from no longer serves
 /// the same files.
 /// </summary>
 internal sealed class ReleaseSelector(
     ReplicationState replication, SpaceRebalancer rebalancer, SurplusTimers surplus, SplitMix64 random)
 {
+    // Two owners who give up the same copy each see it blocked by the other. If both chose again in every pass, they
+    // would swap forever, so each keeps its choice for a random number of passes below this.
+    private const int MaxPassesUntilReview = 10;
+
     private SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> _candidates = [];
+    private long _reviewAtMs = long.MinValue;
     private ReplicationPolicy? _policy;
     private bool _awaitsSurplus;
 
@@ -74,16 +99,14 @@ internal sealed class ReleaseSelector(
     {
         var finder = CreateFinder(view, now);
         var before = _candidates;
-        _candidates = [];
-        foreach (var demand in demands)
-            foreach (var key in Select(demand, before, finder))
-                _candidates[key] = new ReleaseCandidate(
-                    demand.Reason,
-                    before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(view.Policy.Timings.ReleaseStepMs),
-                    demand.DeadlineUnixMs, BlockedReason: null)
-                {
-                    CopiesToLeave = demand.AcceptsOneCopy ? 1 : null,
-                };
+        _candidates = SelectRequested(demands, finder);
+        foreach (var (key, candidate) in _candidates.ToList())
+            _candidates[key] = candidate with
+            {
+                DelayMs = before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(view.Policy.Timings.ReleaseStepMs),
+            };
+        if (!demands.IsEmpty && now.MonotonicMs >= _reviewAtMs)
+            _reviewAtMs = now.MonotonicMs + random.NextBelow(MaxPassesUntilReview * view.Policy.Timings.PlanMs);
         rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
         foreach (var slice in rebalancer.Releases)
             _candidates.TryAdd(
@@ -95,22 +118,45 @@ internal sealed class ReleaseSelector(
         ChooseTrims(view, before, finder, conditions, now);
     }
 
-    /// <summary>Returns the slices that the next <see cref="Choose"/> would select for a request.</summary>
-    public IEnumerable<(Hash256 Model, int Slice)> Preview(FreeUpSpaceRequest demand, PeerReplicaFinder finder) =>
-        Select(demand, _candidates, finder);
+    /// <summary>
+    /// Returns the slices that the next <see cref="Choose"/> would select for the requests, without their delays. A
+    /// later request for the same slice takes precedence.
+    /// </summary>
+    public SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> SelectRequested(
+        ImmutableArray<FreeUpSpaceRequest> demands, PeerReplicaFinder finder)
+    {
+        var requested = demands.SelectMany(demand => Select(demand, finder).Select(key => (Key: key, Demand: demand)))
+            .ToList();
+        SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> candidates = [];
+        if (requested.Count == 0) return candidates;
 
-    private IEnumerable<(Hash256 Model, int Slice)> Select(
-        FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> before,
-        PeerReplicaFinder finder)
+        var forecast = new HandoverForecast(
+            finder.View, requested.Select(each => each.Key), finder.Now, isOptimistic: false);
+        foreach (var ((model, slice), demand) in requested)
+        {
+            var floor = demand.MayLeaveOneCopy.Contains(model) ? 1 : ReplicationPolicy.HandoverFloor;
+            candidates[(model, slice)] = new(demand.Reason, DelayMs: 0, demand.DeadlineUnixMs, BlockedReason: null)
+            {
+                CopiesToLeave = demand.AcceptsOneCopy ? 1 : null,
+                Floor = !demand.NeedsTarget && forecast.IsExhausted(model, slice) ? floor : null,
+                Takers = forecast.ListTakers(model, slice),
+            };
+        }
+        return candidates;
+    }
+
+    private IEnumerable<(Hash256 Model, int Slice)> Select(FreeUpSpaceRequest demand, PeerReplicaFinder finder)
     {
         var copies = demand.From.SelectMany(held => Rate(held.Key, held.Value, finder))
             .Select(copy => copy with
             {
-                IsLeaving = before.GetValueOrDefault((copy.Model, copy.Slice))?.Reason == demand.Reason,
+                IsLeaving = Find(copy.Model, copy.Slice)?.Reason == demand.Reason,
             }).ToList();
+        var earlier = copies.FindAll(copy => copy.IsLeaving);
+        var keepsChoice = finder.Now.MonotonicMs < _reviewAtMs && earlier.Sum(copy => copy.Bytes) >= demand.Bytes;
         var chosen = demand.DeadlineUnixMs is not null || demand.AcceptsOneCopy
             ? CopySelector.SelectForErasure(copies, demand.Bytes)
-            : CopySelector.SelectForHandover(copies, demand.Bytes);
+            : CopySelector.SelectForHandover(keepsChoice ? earlier : copies, demand.Bytes);
         return chosen.Select(copy => (copy.Model, copy.Slice));
     }
 

@@ -44,6 +44,8 @@ public enum RemedyActionKind
 
     /// <summary>Sets a deadline for the handover of folders or models (the subjects), or else of the node.</summary>
     ForceHandover,
+    /// <summary>Lets the handover of the subjects (ids) leave one copy of each.</summary>
+    LeaveOneCopy,
 
     /// <summary>Removes the subjects (ids) from this node, or all withdrawn models if that is the value.</summary>
     Remove,

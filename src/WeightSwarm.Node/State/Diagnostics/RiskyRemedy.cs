@@ -96,19 +96,20 @@ public static class RiskyRemedy
         return action.Suggest(_ => $"To finish without waiting, run {commands}. {cost}", cost);
     }
 
-    /// <summary>Suggests lowering the targets of some models, given their quoted names or ids in hex.</summary>
-    public static RemedyList LowerTargets(IReadOnlyList<(string Model, int Copies)> targets)
+    /// <summary>Suggests agreeing that a handover leaves one copy of some models.</summary>
+    /// <param name="handover">The command that started it, which asks for the consent.</param>
+    /// <param name="models">The models.</param>
+    public static RemedyList LeaveOneCopy(string handover, IReadOnlyList<CatalogueEntry> models)
     {
-        var commands = targets.Select(
-            target => $"`weightswarm network set --model {Shorten(target.Model)} --copies {target.Copies}`");
-        return $"To accept fewer copies, the founder can run {string.Join(" and ", commands)}. " +
-            DescribeTarget(targets.Count == 1 ? "that model" : "those models", targets.Min(target => target.Copies));
+        const string Cost = "one failed disk can then lose";
+        var action = new RemedyAction(RemedyActionKind.LeaveOneCopy, handover, "Hand over and leave one copy")
+        {
+            Subjects = [.. models.Select(model => $"{model.ModelId}")],
+        };
+        return action.Suggest(
+            command => $"To leave one copy, run {command} on a terminal and confirm; {Cost} {JoinNames(models)}",
+            SentenceFormatter.Capitalise($"{Cost} {FormatModels(models)}"));
     }
-
-    /// <summary>Suggests lowering the network's default target.</summary>
-    public static RemedyList LowerDefaultTarget(int copies) =>
-        $"To accept fewer copies of all models, the founder can run `weightswarm network set --copies {copies}`. " +
-        DescribeTarget("every model without its own target, including those added later", copies);
 
     /// <summary>Suggests removing a model from the catalogue, given its id in hex.</summary>
     /// <remarks>A node that may not withdraw the model gets no button.</remarks>
@@ -200,9 +201,6 @@ public static class RiskyRemedy
         var name = $"{model.Model}@{Shorten(model.Revision)}";
         return ListCommits([model]) is [_, ..] commits ? $"{name} ({FormatCommits(commits)})" : name;
     }
-
-    private static string DescribeTarget(string subject, int copies) =>
-        $"The network then keeps only {copies} copies of {subject}";
 
     private static string Shorten(string model) =>
         model.Length > IdLength && model.All(char.IsAsciiHexDigit) ? model[..IdLength] : model;

@@ -26,6 +26,8 @@ public enum ModelFolderStateKey
     OutsidePreview,
     /// <summary>The folder is on a pool and has one file per slice, even while the pool shows none of them.</summary>
     Split,
+    /// <summary>The owner has agreed that the running handover may leave one copy of the model.</summary>
+    OneCopy,
 }
 
 /// <summary>How the owner ordered the deletion of a whole model. The numbers are persisted.</summary>

@@ -43,7 +43,8 @@ internal sealed class LowSpacePolicy(StoredValues values, Clock clock)
             new LowSpacePeriod(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
         // An hour and a week in production.
         var (graceMs, handoverMs) = (2 * timings.ReleaseWaitMs, timings.TrashMs);
-        return durationMs < graceMs ? null
-            : demand with { AcceptsOneCopy = unfreedBytes == 0 && durationMs >= graceMs + handoverMs };
+        if (durationMs < graceMs) return null;
+        return unfreedBytes > 0 ? demand with { NeedsTarget = true }
+            : demand with { AcceptsOneCopy = durationMs >= graceMs + handoverMs };
     }
 }

@@ -22,7 +22,11 @@ internal static class SpaceToFreeCalculator
             return null;
         var held = getHeldSlices(status.Donation.Id);
         return held.IsEmpty ? null
-            : new FreeUpSpaceRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, DeadlineUnixMs: null, held);
+            : new FreeUpSpaceRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, DeadlineUnixMs: null, held)
+            {
+                // Nobody needs this space, and a copy on a failing disk is better than none.
+                NeedsTarget = wanted.Reason == ReleaseReason.DiskFault,
+            };
     }
 
     /// <summary>

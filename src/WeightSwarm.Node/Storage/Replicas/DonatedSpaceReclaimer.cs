@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, Clock clock, ReplicaTable table,
     CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor evictor, SliceMover mover,
-    SliceTrashBin trash, OwnerDeadlines deadlines, ReplicaWarnings warnings)
+    SliceTrashBin trash, OwnerDeadlines deadlines, OneCopyConsents consents, ReplicaWarnings warnings)
 {
     // Planning visits every slice that may have to go, so a large handover is planned less often than it is polled.
     private const int SlicesPerSecond = 250;
@@ -135,7 +135,9 @@ internal sealed class DonatedSpaceReclaimer(
         Handovers = [.. handovers];
         capacity.PlannedMoveBytes = planner.PlannedBytes;
         evictor.Update(all, network?.ClockSuspectReason is null ? clock.Now.UnixMs : null);
-        var demands = all.Select(evictor.KeepCatalogued).Where(demand => !demand.From.IsEmpty).ToImmutableArray();
+        var agreed = consents.Update(donations, isDraining);
+        var demands = all.Select(evictor.KeepCatalogued).Where(demand => !demand.From.IsEmpty)
+            .Select(demand => demand with { MayLeaveOneCopy = agreed }).ToImmutableArray();
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) swarm.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
         var slices = planner.Moves.Any() ? 0 : all.Sum(demand => demand.From.Values.Sum(each => each.Count));

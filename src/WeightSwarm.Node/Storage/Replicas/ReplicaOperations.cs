@@ -23,6 +23,9 @@ public interface IReplicaOperations
     /// <summary>Stores a drain through <paramref name="save"/>, and previews its deadline before it applies.</summary>
     Task SetDrainDeadlineAsync(Action save);
 
+    /// <summary>Lets the running handovers of some models leave one copy.</summary>
+    Task LeaveOneCopyAsync(IReadOnlyList<Hash256> models);
+
     /// <inheritdoc cref="DonatedSpaceReclaimer.DeadlinePreview"/>
     ImmutableArray<string> DeadlinePreview { get; }
 
@@ -55,7 +58,8 @@ public interface IReplicaOperations
 internal sealed class ReplicaOperations(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, OwnerDeadlines deadlines,
     DownloadedModelImporter importer, IdenticalFileFinder identical, ReplicaRescanRunner rescans,
-    DonatedSpaceReclaimer reclaimer, ErasureGate gate, ReplacedTrashCleaner trash) : IReplicaOperations
+    DonatedSpaceReclaimer reclaimer, ErasureGate gate, ReplacedTrashCleaner trash, OneCopyConsents consents)
+    : IReplicaOperations
 {
     public ImmutableArray<string> DeadlinePreview => reclaimer.DeadlinePreview;
 
@@ -91,6 +95,13 @@ internal sealed class ReplicaOperations(
         await poller.ReconcileAsync(stopping);
         save();
         await reclaimer.PublishDemandsAsync(isNewDeadline: true, stopping);
+        return true;
+    });
+
+    public Task LeaveOneCopyAsync(IReadOnlyList<Hash256> models) => queue.InvokeAsync(async stopping =>
+    {
+        consents.Add(models);
+        await reclaimer.PublishDemandsAsync(isNewDeadline: false, stopping);
         return true;
     });
 

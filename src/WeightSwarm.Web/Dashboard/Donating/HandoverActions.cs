@@ -11,7 +11,7 @@ using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard.Donating;
 
-/// <summary>Handles the buttons that cancel a handover, or end it with a deadline.</summary>
+/// <summary>Handles the buttons that cancel a handover, or end its wait.</summary>
 internal sealed class HandoverActions(
     DonatedSpaceHandler donations, DrainHandler drain, ModelDeclineRuleHandler rules, DonationReporter reporter,
     IReplicaOperations operations, NodeStore store) : IHttpRouteProvider
@@ -22,6 +22,7 @@ internal sealed class HandoverActions(
     public void Map(WebApplication app)
     {
         app.MapAction("cancel-handover", CancelAsync);
+        app.MapAction("leave-one-copy", LeaveOneCopyAsync);
         app.MapAction("review-handover", ReviewAsync);
         app.MapAction("force-handover", ForceAsync);
     }
@@ -43,6 +44,12 @@ internal sealed class HandoverActions(
             var quota = DonationActions.GetKeptQuota((long)donation.QuotaBytes, (long)donation.UsedBytes);
             await donations.DonateAsync(new DonateRequest { Path = subject, Bytes = (ulong)quota }, cancellation);
         }
+        return DashboardActionResult.Overview;
+    }
+
+    private async Task<DashboardActionResult> LeaveOneCopyAsync(FormValues form, CancellationToken cancellation)
+    {
+        await drain.LeaveOneCopyAsync(new() { Models = { form.GetAll(RemedyMarkup.SubjectField) } }, cancellation);
         return DashboardActionResult.Overview;
     }
 

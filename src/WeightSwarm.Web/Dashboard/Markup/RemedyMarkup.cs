@@ -41,6 +41,7 @@ internal static class RemedyMarkup
             RemedyActionKind.TakeOver => Post("review-take-over"),
             RemedyActionKind.CancelHandover => Post("cancel-handover"),
             RemedyActionKind.ForceHandover => Post("review-handover"),
+            RemedyActionKind.LeaveOneCopy => Post("leave-one-copy"),
             RemedyActionKind.Remove => Post("review-removal", subjectField: "model"),
             RemedyActionKind.Withdraw => Post("review-withdrawal"),
             RemedyActionKind.Add => Post("review-add"),

@@ -19,25 +19,16 @@ public sealed class BlockedDrainExplainerTests
         .WithCopies(copies, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, slices: 6)).Node(1)
         .Holds(1, 0, 1, 2, 3, 4, 5);
 
-    private static SwarmFixture CreateCatalogue(int models)
-    {
-        var swarm = new SwarmFixture().WithCopies(3).Nodes(1, 3);
-        for (var model = 0; model < models; model++)
-            swarm.With(SwarmFixture.Model(model, slices: 1)).Holding(1, [0], [], model);
-        return swarm;
-    }
-
     private static string Explain(SwarmView view) =>
         string.Join('\n', new BlockedDrainExplainer(view, SwarmFixture.Now).ExplainDrain(drain: null));
 
-    private static string SuggestTargets(SwarmView view) => string.Join(
-        '\n',
-        new BlockedDrainExplainer(view, SwarmFixture.Now).ExplainModel([.. ModelBlockingDrain.ListDonated(view)]));
+    private static IEnumerable<uint> ListScarce(SwarmView view) => new BlockedDrainExplainer(view, SwarmFixture.Now)
+        .ListScarce([.. ModelBlockingDrain.ListDonated(view)]).Select(model => model.Copies);
 
     [Fact]
     public void Drain_OffersOneWayToFinish_WhichKeepsTheTargets()
     {
-        var advice = Explain(CreateCatalogue(5).SeenBy(1));
+        var advice = Explain(CreateSwarm(3).Node(2).SeenBy(1));
 
         Assert.Equal(
             ["weightswarm invite", "weightswarm drain --deadline 1h"],
@@ -73,34 +64,32 @@ public sealed class BlockedDrainExplainerTests
     }
 
     [Fact]
-    public void TooFewHomes_AreReported_BeforeTheyHaveCopiedAnything()
+    public void TwoOtherHomes_AreEnough_BeforeTheyHaveCopiedAnything()
     {
-        Assert.Contains("--copies 2`", SuggestTargets(CreateSwarm(3).Nodes(2, 3).SeenBy(1)), StringComparison.Ordinal);
-        var oneHome = SuggestTargets(CreateSwarm(2).Node(2, subnet: "a").Node(3, subnet: "a").SeenBy(1));
-        Assert.Contains("too few nodes", oneHome, StringComparison.Ordinal);
-        Assert.DoesNotContain("--copies", oneHome, StringComparison.Ordinal);
-        Assert.Empty(Explain(CreateSwarm(3).Nodes(2, 4).SeenBy(1)));
+        Assert.Empty(Explain(CreateSwarm(5).Nodes(2, 3).SeenBy(1)));
+        var oneHome = Explain(CreateSwarm(5).Node(2, subnet: "a").Node(3, subnet: "a").SeenBy(1));
+        Assert.Contains("only one other location can keep a copy", oneHome, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(12)]
-    public void LowerTarget_SparesAModelThatIsNotHandedOver(int blocked)
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void Owner_IsAsked_OnlyIfExactlyOneCopyWouldRemain(int others, bool isAsked) =>
+        Assert.Equal(isAsked ? [1] : [], ListScarce(CreateSwarm(5).Nodes(2, 1 + others).SeenBy(1)));
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public void Consent_EndsTheAdvice_UnlessItIsTheLastCopy(int others, bool canFinish)
     {
-        var view = CreateCatalogue(blocked).With(SwarmFixture.Model(blocked, slices: 1)).SeenBy(1);
+        var view = CreateSwarm(5).Nodes(2, 1 + others).SeenBy(1);
+        var explainer = new BlockedDrainExplainer(view, SwarmFixture.Now)
+        {
+            MayLeaveOneCopy = [view.Models[0].Entry.ModelId],
+        };
 
-        var advice = SuggestTargets(view);
-
-        Assert.DoesNotContain("network set --copies", advice, StringComparison.Ordinal);
-        Assert.Matches("(?s)`weightswarm invite`.*--model [^ ]+/[^ ]+ --copies 2`.*only 2 copies", advice);
-        Assert.Equal(blocked > 10, advice.Contains("2 more models", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void DefaultTarget_IsSuggested_OnlyIfItBlocksManyModelsAndAllOfThem()
-    {
-        Assert.DoesNotContain("set --copies", SuggestTargets(CreateCatalogue(2).SeenBy(1)), StringComparison.Ordinal);
-        Assert.Matches("set --copies 2`.*including those added later", SuggestTargets(CreateCatalogue(12).SeenBy(1)));
+        Assert.Equal(canFinish, explainer.ExplainDrain(drain: null).Count == 0);
     }
 
     [Theory]
@@ -118,7 +107,7 @@ public sealed class BlockedDrainExplainerTests
 
         Assert.Contains("until 2027-01-15 08:03 UTC", advice, StringComparison.Ordinal);
         Assert.Contains("`weightswarm drain --deadline 1h`", advice, StringComparison.Ordinal);
-        Assert.DoesNotContain("too few", advice, StringComparison.Ordinal);
+        Assert.DoesNotContain("can keep a copy", advice, StringComparison.Ordinal);
         Assert.Empty(Explain(swarm.Nodes(4, 5).SeenBy(1)));
     }
 

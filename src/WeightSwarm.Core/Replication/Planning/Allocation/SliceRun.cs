@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Allocation;
@@ -30,7 +31,8 @@ internal sealed record SliceRun(int First, int Count, long SliceBytes, RunReplic
     public bool IsOpen => Replicas.HasSource && Replicas.Tally.Need > Added;
 
     /// <summary>Whether one more replica lets an owner take these slices' space back.</summary>
-    public bool CompletesHandover => Replicas.Tally is { IsLeaving: true } tally && tally.Need - Added == 1;
+    public bool CompletesHandover => Replicas.Tally.IsLeaving
+        && Copies + 1 == Math.Min(ReplicationPolicy.HandoverFloor, Replicas.Tally.Counts.Target);
 
     public IEnumerable<int> Slices => Enumerable.Range(First, Count);
 

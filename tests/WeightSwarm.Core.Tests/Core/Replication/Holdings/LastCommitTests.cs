@@ -36,7 +36,7 @@ public sealed class LastCommitTests
         Assert.Equal(isLast, ErasureRule.FindLastCopies(view, model, Now).Contains(0));
         Assert.Equal(isLast, ValuedCopy.Rate(view, model, own, isPinned: false, Now)[0].MayBeLast);
         Assert.Equal(isLast, view.FindLastCopies(held).Any());
-        Assert.Equal(isLast, ModelBlockingDrain.Find(view, ModelBlockingDrain.ListDonated(view), Now).Count > 0);
+        Assert.Equal(isLast, FindObstacles(view).Count > 0);
     }
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class LastCommitTests
     {
         var view = new SwarmFixture().WithCopies(1).With(Model(0, 1)).Nodes(1, 2).Holds(1, 0).SeenBy(1);
 
-        Assert.Empty(ModelBlockingDrain.Find(view.WithCommits("12"), ModelBlockingDrain.ListDonated(view), Now));
+        Assert.Empty(FindObstacles(view.WithCommits("12")));
     }
 
     [Fact]
@@ -106,4 +106,7 @@ public sealed class LastCommitTests
     private static ReleaseStep Advance(SwarmView view, ReleaseAttempt attempt, Instant now) =>
         new ReleaseProcedure(view.Self, view.Policy.Timings, new SplitMix64(7))
             .Advance(attempt, new PeerReplicaFinder(view, view.Self, now).Read(attempt.Model, 0)!, now);
+
+    private static IReadOnlyList<ModelBlockingDrain> FindObstacles(SwarmView view) =>
+        ModelBlockingDrain.Find(view, [.. ModelBlockingDrain.ListDonated(view)], [], Now);
 }

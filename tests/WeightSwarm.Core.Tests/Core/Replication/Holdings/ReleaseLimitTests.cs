@@ -81,7 +81,7 @@ public sealed class ReleaseLimitTests
     [Theory]
     [InlineData(ReleaseReason.Drain, 1)]
     [InlineData(ReleaseReason.Trim, Many)]
-    public void Interruption_OfAnythingButALargeDrain_BacksOff(ReleaseReason reason, int slices)
+    public void Interruption_BacksOff_UnlessAnOwnerIsWaiting(ReleaseReason reason, int slices)
     {
         var rig = new ReleaseRig(others: 4, slices);
         if (reason == ReleaseReason.Trim) rig.AwaitTrims();
@@ -91,7 +91,8 @@ public sealed class ReleaseLimitTests
         rig.Plan();
 
         var withdrawn = rig.Releases.First(release => release.Phase == ReleasePhase.BackingOff);
-        Assert.InRange(withdrawn.DueInMs, Timings.ReleaseBackoffMs, 2 * Timings.ReleaseBackoffMs);
+        if (reason == ReleaseReason.Drain) Assert.Equal(Timings.PlanMs, withdrawn.DueInMs);
+        else Assert.InRange(withdrawn.DueInMs, Timings.ReleaseBackoffMs, 2 * Timings.ReleaseBackoffMs);
     }
 
     [Fact]

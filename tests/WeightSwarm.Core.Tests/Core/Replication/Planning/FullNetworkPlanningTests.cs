@@ -67,7 +67,7 @@ public sealed class FullNetworkPlanningTests
             .Node(1, draining: true).Node(2).Holds(1, 0, 1).Holds(2, 0).Claims(2, slice: 1).SeenBy(1);
         var slices = ModelBlockingDrain.ListDonated(view).ToList();
 
-        Assert.Equal(1, Assert.Single(ModelBlockingDrain.Find(view, slices, SwarmFixture.Now)).ReachableTarget);
+        Assert.Equal(1, Assert.Single(ModelBlockingDrain.Find(view, slices, [], SwarmFixture.Now)).Copies);
         Assert.Equal(0, ModelBlockingDrain.CountFewestOtherCopies(view, slices));
     }
 }

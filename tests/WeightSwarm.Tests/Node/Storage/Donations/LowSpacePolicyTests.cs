@@ -65,7 +65,8 @@ public sealed class LowSpacePolicyTests : IDisposable
         AdvanceAndApply(0);
         Assert.True(AdvanceAndApply(8 * Day)!.AcceptsOneCopy);
         var demand = CreateDemand(ReleaseReason.LowSpace);
-        Assert.Equal(demand, _policy.Apply(_donation, demand, TimingProfile.Real, unfreedBytes: 1));
+        Assert.Equal(
+            demand with { NeedsTarget = true }, _policy.Apply(_donation, demand, TimingProfile.Real, unfreedBytes: 1));
     }
 
     [Fact]
