@@ -25,7 +25,7 @@ public sealed class DiagnosticCollector(
     internal IReadOnlyList<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         var found = sources.SelectMany(source => RunCheck(source, snapshot)).ToList();
-        return [.. AddStartTimes(found).OrderByDescending(t => t.Kind.Severity).ThenBy(t => t.SinceMs)
+        return [.. AddStartTimes(found).OrderByDescending(t => t.Kind.Rank).ThenBy(t => t.SinceMs)
             .ThenBy(t => t.Kind.Name, StringComparer.Ordinal).ThenBy(t => t.About, StringComparer.Ordinal)];
     }
 

@@ -12,6 +12,10 @@ internal static class ModelRiskMessages
 
     public static DiagnosticKind Lost { get; } = GetKind(ModelCondition.Lost, 1);
 
+    /// <summary>The note about a model in a network that has never had a place for a second copy.</summary>
+    public static DiagnosticKind FirstCopy { get; } =
+        DiagnosticKinds.ModelAtRisk with { Severity = Severity.Note, Brief = "get a second copy" };
+
     /// <summary>Returns the kind. Its name is the same for every state, because programs watch for it.</summary>
     public static DiagnosticKind GetKind(ModelCondition condition, int count) => DiagnosticKinds.ModelAtRisk with
     {

@@ -24,15 +24,19 @@ public sealed record Alert(Diagnostic Diagnostic, string About)
     /// <summary>Whether the problem is at its worst stage, which gets an alert of its own.</summary>
     internal bool IsEscalated => Diagnostic.Kind.EscalationTitle is not null;
 
+    /// <inheritdoc cref="DiagnosticKind.Rank"/>
+    internal int Rank => Diagnostic.Kind.Rank;
+
     internal string DescribeItem(DiagnosticKind kind) => $"{About}: {kind.ItemBrief ?? kind.Brief}";
 
     /// <summary>
-    /// Returns the distinct alerts for diagnostics, in the same order. Skips a diagnostic of the lowest severity unless
-    /// it has <see cref="Diagnostic.Items"/>.
+    /// Returns the distinct alerts for diagnostics, worst first. Skips a diagnostic of the lowest severity unless it
+    /// has <see cref="Diagnostic.Items"/>.
     /// </summary>
     internal static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [
         .. diagnostics.Where(diagnostic => diagnostic.Kind.Severity > Severity.Note || diagnostic.Items.Count > 0)
+            .OrderByDescending(diagnostic => diagnostic.Kind.Rank)
             .SelectMany(diagnostic =>
             {
                 var deferred = diagnostic.Deferred.ToHashSet();
@@ -45,7 +49,7 @@ public sealed record Alert(Diagnostic Diagnostic, string About)
 
 /// <summary>
 /// The changes that a notification recipient has not been sent yet: new alerts (most severe first) and resolved alerts.
-/// Also counts the earlier alerts that still need attention.
+/// Also counts the other alerts that are open, whether they have been sent or not.
 /// </summary>
 public sealed record AlertChanges(
     ImmutableArray<Alert> Raised, ImmutableArray<ProblemNotification> Resolved, int OtherCount);

@@ -9,7 +9,7 @@ internal sealed class AlertTracker
     private readonly Dictionary<(string Name, string About), Sighting> _seen = [];
     private long? _firstCheckMs;
 
-    private readonly record struct Sighting(long FirstMs, long LastMs, bool IsEscalated, long StageSinceMs);
+    private readonly record struct Sighting(long FirstMs, long LastMs, int Rank, long StageSinceMs);
 
     /// <summary>
     /// Records the current alerts that are not deferred, at the given monotonic time. An alert that recurs after
@@ -21,13 +21,16 @@ internal sealed class AlertTracker
         foreach (var alert in present.Where(alert => !alert.IsDeferred))
         {
             var continues = _seen.TryGetValue(alert.Key, out var seen) && nowMs - seen.LastMs < quietMs;
-            var isSameStage = continues && seen.IsEscalated == alert.IsEscalated;
+            var isSameStage = continues && seen.Rank == alert.Rank;
             _seen[alert.Key] = new Sighting(
-                continues ? seen.FirstMs : nowMs, nowMs, alert.IsEscalated, isSameStage ? seen.StageSinceMs : nowMs);
+                continues ? seen.FirstMs : nowMs, nowMs, alert.Rank, isSameStage ? seen.StageSinceMs : nowMs);
         }
     }
 
-    /// <summary>Returns the milliseconds for which <see cref="Alert.IsEscalated"/> has not changed.</summary>
+    /// <summary>Returns the <see cref="Alert.Rank"/> with which an alert was last seen; 0 if it never was.</summary>
+    public int GetRank((string Name, string About) alert) => _seen.GetValueOrDefault(alert).Rank;
+
+    /// <summary>Returns the milliseconds for which <see cref="Alert.Rank"/> has not changed.</summary>
     public long GetStageDurationMs((string Name, string About) alert, long nowMs) =>
         _seen.TryGetValue(alert, out var seen) ? nowMs - seen.StageSinceMs : 0;
 

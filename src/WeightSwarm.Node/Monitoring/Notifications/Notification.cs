@@ -31,8 +31,7 @@ public sealed record Notification(string Title, string Body, AlertChanges Change
     internal static Notification FromChanges(AlertChanges changes, string machine)
     {
         var body = new StringBuilder();
-        var raised = changes.Raised.GroupBy(alert => alert.Diagnostic)
-            .OrderByDescending(alerts => alerts.Key.Kind.Severity).ToList();
+        var raised = changes.Raised.GroupBy(alert => alert.Diagnostic).ToList();
         foreach (var item in raised.Take(MaxItems).Select(FormatRaised)
             .Concat(changes.Resolved.GroupBy(t => t.Name).Select(FormatResolved)))
             body.Append(SanitiseLine(item)).Append("\n\n");

@@ -13,6 +13,7 @@ internal static class NotificationScheduler
 {
     /// <summary>
     /// Returns the new and resolved alerts that should be sent to a recipient now; null if there are none.
+    /// <paramref name="present"/> must be ordered worst first. Only a message that was as bad delays a danger.
     /// <paramref name="monotonicMs"/> is the current time on the clock that <paramref name="tracker"/> uses;
     /// <paramref name="nowMs"/> is Unix time.
     /// </summary>
@@ -21,23 +22,38 @@ internal static class NotificationScheduler
         long monotonicMs, long nowMs)
     {
         var before = history.Diagnostics.ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
-        var due = present.Where(alert => !alert.IsDeferred).ToList();
-        bool HasNewStage(Alert alert) => before.TryGetValue(alert.Key, out var sent) && HasChangedStage(alert, sent)
-            && tracker.GetStageDurationMs(alert.Key, monotonicMs) >= timings.SettleMs;
-        var raised = due.Where(alert => tracker.GetDurationMs(alert.Key, monotonicMs) >= timings.SettleMs
-            && (HasNewStage(alert) || ShouldRaise(alert, before.GetValueOrDefault(alert.Key), timings, nowMs)))
-            .ToList();
+        var unsent = present.Where(alert => !alert.IsDeferred && (IsNews(alert) || HasChangedStage(alert))).ToList();
+        var raised = unsent.FindAll(alert => timings.SettleMs <= (IsNews(alert)
+            ? tracker.GetDurationMs(alert.Key, monotonicMs) : tracker.GetStageDurationMs(alert.Key, monotonicMs)));
         var presentKeys = present.Select(alert => alert.Key).ToHashSet();
-        var resolved = history.Diagnostics.Where(
-            diagnostic => diagnostic.ResolvedMs == 0 && !presentKeys.Contains((diagnostic.Name, diagnostic.About))
-            && tracker.GetAbsenceMs((diagnostic.Name, diagnostic.About), monotonicMs) >= GetQuietPeriodMs(
-                diagnostic.Occurrences, timings)).ToList();
+        var absent = before.Where(sent => sent.Value.ResolvedMs == 0 && !presentKeys.Contains(sent.Key)).ToList();
+        var resolved = absent.Where(sent => tracker.GetAbsenceMs(sent.Key, monotonicMs)
+            >= GetQuietPeriodMs(sent.Value.Occurrences, timings)).Select(sent => sent.Value).ToList();
         if (raised.Count + resolved.Count == 0) return null;
-        var gap = raised.Exists(alert => alert.Diagnostic.Kind.Severity == Severity.Danger)
-            ? Math.Min(history.GapMs, timings.TimeoutMs) : history.GapMs;
+
+        var hasDanger = raised is [var worst, ..] && IsDanger(worst);
+        // A danger that has yet to settle leads the next message, instead of following one about something less.
+        if (!hasDanger && unsent.Exists(IsDanger)) return null;
+        var (sentMs, gapMs) = hasDanger
+            ? (GetLastSentAsBadMs(raised[0].Rank), Math.Min(history.GapMs, timings.TimeoutMs))
+            : (history.SentMs, history.GapMs);
         // A clock that was set back must not suppress notifications.
-        if (nowMs >= history.SentMs && nowMs - history.SentMs < gap) return null;
-        return new AlertChanges([.. raised], [.. resolved], due.Count - raised.Count);
+        if (nowMs >= sentMs && nowMs - sentMs < gapMs) return null;
+        return new AlertChanges(
+            [.. raised], [.. resolved], present.Count - raised.Count + absent.Count - resolved.Count);
+
+        bool IsNews(Alert alert) => ShouldRaise(alert, before.GetValueOrDefault(alert.Key), timings, nowMs);
+
+        // The recovery of a lost model is sent too, so that the last message is true and a second loss is news.
+        bool HasChangedStage(Alert alert) => HasWorsened(alert)
+            || (!alert.IsEscalated && before[alert.Key].Text == alert.DescribeItem(ModelRiskMessages.Lost));
+
+        bool HasWorsened(Alert alert) => before.TryGetValue(alert.Key, out var sent) && (alert.IsEscalated
+            ? sent.Text != alert.Text
+            : IsDanger(alert) && sent.Text == alert.DescribeItem(ModelRiskMessages.FirstCopy));
+
+        long GetLastSentAsBadMs(int rank) => before.Keys.Except(raised.Where(HasWorsened).Select(alert => alert.Key))
+            .Where(key => tracker.GetRank(key) >= rank).Select(key => before[key].NotifiedMs).DefaultIfEmpty().Max();
     }
 
     public static NotificationHistory RecordDelivery(
@@ -63,12 +79,9 @@ internal static class NotificationScheduler
     private static bool ShouldRaise(
         Alert alert, ProblemNotification? before, NotificationTimings timings, long nowMs) =>
         before is null || before.ResolvedMs > 0
-            || (alert.Diagnostic.Kind.Severity == Severity.Danger
-                && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs);
+            || (IsDanger(alert) && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs);
 
-    // The recovery of a lost model is sent too, so that the last message is true and a second loss is news.
-    private static bool HasChangedStage(Alert alert, ProblemNotification sent) =>
-        alert.IsEscalated ? sent.Text != alert.Text : sent.Text == alert.DescribeItem(ModelRiskMessages.Lost);
+    private static bool IsDanger(Alert alert) => alert.Diagnostic.Kind.Severity == Severity.Danger;
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
     private static long GetQuietPeriodMs(int timesSent, NotificationTimings timings) =>

@@ -4,8 +4,8 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>Notification timings, in milliseconds.</summary>
 /// <param name="SettleMs">Problems that last less than this are not reported.</param>
-/// <param name="GapMs">Minimum gap between messages; it grows up to sixteenfold while messages keep coming. Also how
-/// long a problem must be absent to count as resolved.</param>
+/// <param name="GapMs">Minimum gap between messages, unless the second is about a greater danger; it grows up to
+/// sixteenfold while messages keep coming. Also how long a problem must be absent to count as resolved.</param>
 /// <param name="DayMs">The longest that a recurring problem must be absent to count as resolved.</param>
 internal sealed record NotificationTimings(long SettleMs, long GapMs, long DayMs)
 {

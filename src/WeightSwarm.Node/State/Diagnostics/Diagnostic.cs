@@ -20,6 +20,9 @@ public sealed record DiagnosticKind(string Name, Severity Severity, string Brief
 
     /// <summary>The title of a worse stage of the problem, which is notified again; null for other stages.</summary>
     public string? EscalationTitle { get; init; }
+
+    /// <summary>Orders problems by severity and then by stage. The worst has the highest number.</summary>
+    internal int Rank => 2 * (int)Severity + (EscalationTitle is null ? 0 : 1);
 }
 
 /// <summary>

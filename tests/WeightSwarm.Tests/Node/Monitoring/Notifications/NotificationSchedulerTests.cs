@@ -12,6 +12,7 @@ public sealed class NotificationSchedulerTests
     private const long Minute = 60_000, Hour = 60 * Minute;
 
     private readonly NotificationTimings _times = NotificationTimings.FromTimings(TimingProfile.Real);
+    private readonly List<string> _subjects = [];
     private AlertTracker _tracker = new();
     private NotificationHistory _history = NotificationHistory.Empty;
     private long _nowMs = 1_800_000_000_000;
@@ -126,6 +127,60 @@ public sealed class NotificationSchedulerTests
         Assert.Empty(Run(Hour, minute => [minute < 3 ? lost : AtRisk("org/a")]));
     }
 
+    [Theory]
+    [InlineData(Severity.Note)]
+    [InlineData(Severity.Attention)]
+    public void LastCopy_IsNotDelayed_ByAMessageAboutSomethingLess(Severity severity)
+    {
+        var lesser = Changed with { Kind = Changed.Kind with { Severity = severity } };
+        Assert.Equal(["+origin-changed"], Run(6 * Minute, _ => [lesser]));
+        Assert.Equal(["+model-at-risk"], Run(6 * Minute, _ => [lesser, AtRisk("org/a")]));
+    }
+
+    [Fact]
+    public void LastCopy_DelaysAnother_ButNotALoss()
+    {
+        Assert.Single(Run(6 * Minute, _ => [AtRisk("org/a")]));
+        Assert.Empty(Run(6 * Minute, _ => [AtRisk("org/a", "org/b")]));
+        var lost = AtRisk("org/a") with { Kind = ModelRiskMessages.Lost };
+        Assert.Single(Run(6 * Minute, _ => [lost, AtRisk("org/b")]));
+    }
+
+    [Fact]
+    public void NoteThatStartsFirst_FollowsTheLastCopy_InOneMessage() => Assert.Equal(
+        ["+model-at-risk+origin-changed"], Run(Hour, minute => minute < 2 ? [Changed] : [Changed, AtRisk("org/a")]));
+
+    [Fact]
+    public void Loss_PrecedesAnOlderLastCopy()
+    {
+        var lost = AtRisk("org/b") with { Kind = ModelRiskMessages.Lost };
+        Assert.Equal(["org/b", "org/a"], Alert.FromDiagnostics([AtRisk("org/a"), lost]).Select(alert => alert.About));
+    }
+
+    [Fact]
+    public void NoteThatBecomesADanger_IsSentAgain()
+    {
+        Assert.Single(Run(6 * Minute, _ => [AtRisk("org/a") with { Kind = ModelRiskMessages.FirstCopy }]));
+        Assert.Equal(["+model-at-risk"], Run(6 * Minute, _ => [AtRisk("org/a")]));
+        Assert.Empty(Run(24 * Hour, _ => [AtRisk("org/a")]));
+    }
+
+    [Fact]
+    public void AllProblemsResolved_IsNotSent_WhileADeferredOneIsOpen()
+    {
+        Run(Hour, _ => [Unavailable("/a")]);
+        Run(Hour, _ => [AtRisk("org/a") with { Deferred = ["org/a"] }]);
+        Assert.Equal(["donation away", "donation away: resolved"], _subjects);
+    }
+
+    [Fact]
+    public void AllProblemsResolved_IsSentOnce_AfterTheLastOfThem()
+    {
+        Run(Hour, _ => [Unavailable("/a"), Unavailable("/b")]);
+        Run(2 * Hour, minute => minute < 10 ? [Unavailable("/b")] : []);
+        Assert.Equal(["donation away", "donation away: resolved", "all problems resolved"], _subjects);
+    }
+
     [Fact]
     public void OnlyDanger_IsRepeatedWeekly() => Assert.Equal(
         ["+model-at-risk+donation-away", "+model-at-risk", "+model-at-risk"],
@@ -177,12 +232,16 @@ public sealed class NotificationSchedulerTests
                 || !_isReachable)
                 continue;
             _history = NotificationScheduler.RecordDelivery(_history, changes, _times, _nowMs);
+            _subjects.Add(Notification.FromChanges(changes, "nas").Title["WeightSwarm on nas: ".Length..]);
             messages.Add(string.Concat(
                 changes.Raised.Select(m => $"+{m.Diagnostic.Kind.Name}")
                     .Concat(changes.Resolved.Select(t => $"-{t.Name}"))));
         }
         return messages;
     }
+
+    private static Diagnostic Changed =>
+        new(DiagnosticKinds.OriginChanged, "", "org/c is gone", "See `weightswarm health`") { Items = ["org/c"] };
 
     private static Diagnostic Unavailable(string path) =>
         new(DiagnosticKinds.DonationUnavailable, path, $"The donation {path} is away", "Mount it: `sudo mount -a`");
