@@ -230,6 +230,10 @@ public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet 
 {
     /// <summary>Whether the owner has pinned the model, so that the node gives none of it up to make room.</summary>
     public bool IsPinned { get; init; }
+    /// <summary>Whether the node says it keeps its <see cref="Releasing"/> slices until others have them.</summary>
+    public bool Waits { get; init; }
+    /// <summary>Whether slices may be deleted without a replacement. Versions before 0.8 never rule that out.</summary>
+    public bool MayHaveDeadline => !Releasing.IsEmpty && !Waits;
     /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
     /// <summary>Verified model slices on an unavailable volume. Each counts like an offline node's replica.</summary>

@@ -419,6 +419,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
     {
         IsPinned = holding.Pinned,
+        Waits = holding.Waits,
         Trash = SliceSet.FromBitmap(holding.Trash.Span, entry.Slices),
         Unavailable = SliceSet.FromBitmap(holding.Away.Span, entry.Slices),
         UnavailableSinceMs = (long)holding.AwaySinceMs,

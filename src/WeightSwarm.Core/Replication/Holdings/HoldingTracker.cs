@@ -91,16 +91,21 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
         _pinned = models;
     }
 
-    /// <summary>Sets the slices whose space the owner is reclaiming, so that peers make replacement replicas.</summary>
-    public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices, bool isDraining)
+    /// <summary>
+    /// Sets the slices whose space the owner is reclaiming, so that peers make replacement replicas.
+    /// <paramref name="withDeadline"/> lists the models of which a deadline covers any such slice.
+    /// </summary>
+    public void SetReleasing(
+        IReadOnlyDictionary<Hash256, SliceSet> slices, IReadOnlySet<Hash256> withDeadline, bool isDraining)
     {
         foreach (var (model, held) in _held)
         {
             var wanted = slices.GetValueOrDefault(model, SliceSet.Empty);
             // After a restart, a drain's requests arrive only when the models have been loaded.
             var awaitsDrainRequest = isDraining && wanted.IsEmpty && !held.InPlace;
-            if (awaitsDrainRequest || held.Releasing.Equals(wanted)) continue;
-            held.Releasing = wanted;
+            var hasDeadline = withDeadline.Contains(model);
+            if (awaitsDrainRequest || (held.Releasing.Equals(wanted) && held.HasDeadline == hasDeadline)) continue;
+            (held.Releasing, held.HasDeadline) = (wanted, hasDeadline);
             held.IsDirty = true;
             ResetSchedule();
         }
@@ -171,6 +176,7 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
         held.AwaySinceMs = (long)previous.AwaySinceMs;
         if (isKnown) return;
         held.Releasing = SliceSet.FromBitmap(previous.Releasing.Span, 8 * previous.Releasing.Length);
+        held.HasDeadline = !held.Releasing.IsEmpty && !previous.Waits;
         held.Commits = previous.Commits;
         held.IsAwaitingRecovery = true;
         // If recovery finds nothing, publish an empty holding then instead of waiting for the lease to expire.

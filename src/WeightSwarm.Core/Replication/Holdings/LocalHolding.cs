@@ -29,6 +29,9 @@ internal sealed class LocalHolding
     /// <summary>The slices whose space the owner is reclaiming.</summary>
     public SliceSet Releasing { get; set; } = SliceSet.Empty;
 
+    /// <summary>Whether any of the <see cref="Releasing"/> slices is deleted at a deadline.</summary>
+    public bool HasDeadline { get; set; }
+
     /// <summary>The released slices whose data has not been deleted yet.</summary>
     public SliceSet Trash { get; set; } = SliceSet.Empty;
 
@@ -84,6 +87,7 @@ internal sealed class LocalHolding
     {
         Verified = ByteString.CopyFrom(Slices.ToBitmap()),
         Releasing = ByteString.CopyFrom(Releasing.ToBitmap()),
+        Waits = !Releasing.IsEmpty && !HasDeadline,
         Trash = ByteString.CopyFrom(Trash.ToBitmap()),
         InPlace = InPlace,
         Away = ByteString.CopyFrom(Away.ToBitmap()),

@@ -146,7 +146,9 @@ internal sealed class ReleaseManager(
                     DueMs = now.MonotonicMs + candidate.DelayMs,
                 };
         }
-        replication.Holdings.SetReleasing(_selector.GetOwnerRequested(), replication.Draining);
+        SortedSet<Hash256> withDeadline =
+            [.. _selector.All.Where(each => each.Value.DeadlineUnixMs is not null).Select(each => each.Key.Model)];
+        replication.Holdings.SetReleasing(_selector.GetOwnerRequested(), withDeadline, replication.Draining);
     }
 
     /// <summary>

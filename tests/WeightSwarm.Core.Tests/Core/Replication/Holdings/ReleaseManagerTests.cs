@@ -94,6 +94,20 @@ public sealed class ReleaseManagerTests : ReleaseTestBase
     }
 
     [Fact]
+    public void Holding_SaysThatItWaits_UntilADeadlineIsSet()
+    {
+        Start(2);
+        Demand();
+        Assert.True(Waits(Advance(2_000)));
+
+        Demand(deadlineUnixMs: Bench.Now.UnixMs + 3_600_000);
+        Assert.False(Waits(Advance(4_000)));
+
+        bool Waits(List<CoreOutput> outputs) =>
+            RecordBodyCodec.ReadHolding(GetOwnPersisted(outputs, RecordKind.Holding)[^1]).Waits;
+    }
+
+    [Fact]
     public void FreeSpaceRequest_ForFewBytes_SelectsAMinimalStableSetOfSlices()
     {
         Start(2);
