@@ -44,7 +44,7 @@ public static class ModelStatusText
         _ => FormatCopiesAndLeaving(model),
     };
 
-    /// <summary>Formats the copies as "2 of 3 copies", or as "2 of 3 copies, 1 about to be deleted".</summary>
+    /// <summary>Formats the copies as "2 of 3 copies", or as "2 of 3 copies, 1 being handed over".</summary>
     public static string FormatCopiesAndLeaving(ModelHealth model) =>
         model.Leaving > 0 ? $"{FormatCopies(model)}, {FormatLeaving(model)}" : FormatCopies(model);
 
@@ -60,7 +60,7 @@ public static class ModelStatusText
             ModelCondition.Checking => "being checked",
             ModelCondition.DiskMissing => "only on a missing disk",
             ModelCondition.Offline => "no copy online",
-            ModelCondition.Leaving => $"{FormatLeaving(model)}, {online}",
+            _ when model.Leaving > 0 => $"{FormatLeaving(model)}, {online}",
             ModelCondition.LastCopy => $"the last copy, {online}",
             _ => model.Fetching > 0 ? $"{model.Fetching} downloading, {online}" : online,
         };
@@ -71,7 +71,7 @@ public static class ModelStatusText
     {
         var text = $"{DescribeStateAsSentence(model)}.";
         if (model.Counted > 0) text += $" {DescribeOnlineAsSentence(model)}.";
-        if (model.Leaving > 0) text += $" {model.Leaving} {IsOrAre(model.Leaving)} about to be deleted.";
+        if (model.Leaving > 0) text += $" {model.Leaving} {IsOrAre(model.Leaving)} {DescribeLeaving(model)}.";
         return text;
     }
 
@@ -178,7 +178,10 @@ public static class ModelStatusText
     // A reply rates the weights separately only if the commit's own files are less safe.
     private static bool IsCommitAtGreaterRisk(ModelHealth model) => model.WeightsRisk.Length > 0;
 
-    private static string FormatLeaving(ModelHealth model) => $"{model.Leaving} about to be deleted";
+    private static string FormatLeaving(ModelHealth model) => $"{model.Leaving} {DescribeLeaving(model)}";
+
+    private static string DescribeLeaving(ModelHealth model) =>
+        model.GetCondition() == ModelCondition.Leaving ? "about to be deleted" : "being handed over";
 
     private static string IsOrAre(uint count) => count == 1 ? "is" : "are";
 }

@@ -13,7 +13,7 @@ public static class ModelVerdictMapper
     public static ModelCondition GetCondition(this ModelHealth model) =>
         EnumNames.Parse<ModelCondition>(model.Verdict?.Condition) ?? ModelVerdict.Classify(
             model.GetWeightsRisk(), (model.Counted, model.Online, model.Leaving, model.TargetCopies),
-            isDiskMissing: false);
+            isDiskMissing: false, hasDeadline: true);
 
     /// <summary>Returns why the model gets no further copy; empty if nothing prevents one.</summary>
     public static string GetObstacle(this ModelHealth model) =>

@@ -21,7 +21,7 @@ public enum ModelCondition
     /// <summary>There is one copy, and there should be more.</summary>
     LastCopy,
 
-    /// <summary>Copies that the target needs are about to be deleted.</summary>
+    /// <summary>A deadline will delete copies that the target needs.</summary>
     Leaving,
 
     /// <summary>A copy exists, but none counts.</summary>

@@ -69,6 +69,7 @@ internal sealed class ModelDiagnostics(
             var about = index == groups.Count - 1 ? "" : first.Health.Entry.Model;
             yield return DescribeAtRisk(view, [.. group], about, remedies, isNextStep);
         }
+        if (HandoverCheck.CreateNote(reach, verdicts) is { } handover) yield return handover;
         foreach (var problem in CheckCommits(reach, alerts, context.CanCurate)) yield return problem;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;

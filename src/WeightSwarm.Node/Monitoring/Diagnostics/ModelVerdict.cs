@@ -17,7 +17,8 @@ public sealed record ModelVerdict(
 
     /// <summary>Decides the state from the risk of the weights and the numbers of copies.</summary>
     public static ModelCondition Classify(
-        ModelLossRisk? risk, (long Counted, long Online, long Leaving, long Target) copies, bool isDiskMissing)
+        ModelLossRisk? risk, (long Counted, long Online, long Leaving, long Target) copies, bool isDiskMissing,
+        bool hasDeadline)
     {
         var isShort = copies.Counted - copies.Leaving < copies.Target;
         if (risk == ModelLossRisk.Lost) return ModelCondition.Lost;
@@ -26,9 +27,9 @@ public sealed record ModelVerdict(
         if (isDiskMissing) return ModelCondition.DiskMissing;
         if (copies.Counted == 0) return ModelCondition.Uncounted;
         if (copies.Online == 0) return ModelCondition.Offline;
-        if (isShort && copies.Leaving > 0) return ModelCondition.Leaving;
-        if (isShort && copies.Counted == 1) return ModelCondition.LastCopy;
-        if (copies.Online < copies.Counted && risk == ModelLossRisk.Critical) return ModelCondition.OneOnline;
+        if (isShort && copies.Leaving > 0 && hasDeadline) return ModelCondition.Leaving;
+        if (copies is { Counted: 1, Target: > 1 }) return ModelCondition.LastCopy;
+        if (copies is { Online: 1, Counted: > 1 } && risk == ModelLossRisk.Critical) return ModelCondition.OneOnline;
         return isShort ? ModelCondition.BelowTarget : ModelCondition.AtTarget;
     }
 }

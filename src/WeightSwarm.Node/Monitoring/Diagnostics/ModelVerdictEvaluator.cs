@@ -24,7 +24,8 @@ public sealed class ModelVerdictEvaluator(
         var isDiskMissing = health.Unreachable.Slices > 0
             && health.Unreachable.Holders.All(holder => holder.Reason == UnreachableReason.DiskMissing);
         var condition = ModelVerdict.Classify(
-            health.WeightsRisk, (health.Counted, health.Online, health.Leaving, health.Target), isDiskMissing);
+            health.WeightsRisk, (health.Counted, health.Online, health.Leaving, health.Target), isDiskMissing,
+            hasDeadline: model.Holders.Any(holder => holder.MayHaveDeadline));
         if (condition == ModelCondition.Arriving) return new(condition, "", RemedyList.None, null, HasSpareNode: false);
         var hasSlices = health.Entry.Slices > 0;
         var failure = _placement.FindFirst(model, out var failedSlice);
@@ -41,6 +42,7 @@ public sealed class ModelVerdictEvaluator(
         // The absence of a member that holds only other parts is not why a model is lost.
         var includesCounted = isScarce && condition != ModelCondition.Lost;
         List<MemberObstacle> obstacles = [.. _placement.ListHolderObstacles(model, slice, includesCounted)];
+        if (includesCounted) obstacles.AddRange(HandoverCheck.ListHandovers(reach.View, model));
         if (lacksTaker) obstacles.AddRange(_placement.ListTakerObstacles(model, slice));
         obstacles = [.. obstacles.DistinctBy(obstacle => obstacle.Node.Id)];
         return verdict with

@@ -228,14 +228,14 @@ public sealed class NetworkDiagnostics(
     internal static int CountStoring(SwarmView view, Instant now) =>
         CountIndependent(view, ListStoringNodes(view, now));
 
-    /// <summary>Lists the nodes that donate space or hold copies, and are neither draining nor long absent.</summary>
+    /// <summary>Lists the nodes that offer space or still hold copies, and are not long absent.</summary>
     internal static List<NodeView> ListStoringNodes(SwarmView view, Instant now)
     {
         var holders = new Lazy<HashSet<NodeId>>(() =>
             [.. view.Models.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)]);
-        return [.. view.Nodes.Values.Where(node => !node.Draining && node.IsCounted
+        return [.. view.Nodes.Values.Where(node => node.IsCounted
             && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs
-            && (node.DonatedBytes > 0 || holders.Value.Contains(node.Id)))];
+            && (node is { DonatedBytes: > 0, Draining: false } || holders.Value.Contains(node.Id)))];
     }
 
     /// <summary>Counts the independent copies that these nodes could hold: at most one per failure domain.</summary>

@@ -12,6 +12,9 @@ public static class ObstacleFormatter
 
     private const int MaxReasons = 4;
 
+    // A brief has at most 40 characters.
+    private const int MaxNameInBrief = 14;
+
     /// <summary>Returns a clause such as "ben (ID) awaits approval; cat (ID) is offline"; empty for none.</summary>
     public static string Describe(SwarmView view, IReadOnlyList<MemberObstacle> obstacles)
     {
@@ -58,6 +61,10 @@ public static class ObstacleFormatter
     internal static string FormatName(SwarmView view, NodeView node) => node.Id == view.Self ? "this node"
         : (node.Name.Length == 0 ? "node " : "") + NodeName.Format(node.Name, $"{node.Id}");
 
+    /// <summary>Returns the name of the only node, if that fits in a problem's brief; otherwise null.</summary>
+    internal static string? FindBriefName(IReadOnlyList<NodeView> nodes) =>
+        nodes is [{ Name: { Length: > 0 and <= MaxNameInBrief } name }] ? name : null;
+
     /// <summary>Names members on a button, where an id is shown only for lack of a name.</summary>
     internal static string FormatLabel(IEnumerable<NodeView> nodes) =>
         SentenceFormatter.JoinFirst([.. nodes.Select(node => node.Name.Length > 0 ? node.Name : node.Id.ShortId)]);
@@ -82,6 +89,7 @@ public static class ObstacleFormatter
             ObstacleKind.Unlocated => $"{be} not known to be in another location",
             ObstacleKind.Declines => $"decline{ending} the model (by {obstacle.Rule})",
             ObstacleKind.Draining => $"{be} draining",
+            ObstacleKind.HandingOver => $"{be} handing copies over",
             ObstacleKind.Blocked => $"{be} blocked",
             ObstacleKind.Left => $"{have} left the network",
             _ => $"{have} been offline for too long",

@@ -13,9 +13,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal static class SmallNetworkCheck
 {
-    // A brief has at most 40 characters.
-    private const int MaxNameInBrief = 14;
-
     /// <summary>Creates the note about a network in which no node could take another copy.</summary>
     public static Diagnostic CreateNote(PeerReachability reach, AdviceContext context)
     {
@@ -65,7 +62,7 @@ internal static class SmallNetworkCheck
         var text = "Copies are missing that no other node can replace, " +
             $"because {ObstacleFormatter.Describe(reach.View, losses)}";
         var kind = DiagnosticKinds.NoSpareNode;
-        if (losses is [{ Node.Name: { Length: > 0 and <= MaxNameInBrief } name }])
+        if (ObstacleFormatter.FindBriefName([.. losses.Select(loss => loss.Node)]) is { } name)
             kind = kind with { Brief = $"the copies on {name} are missing" };
         return new Diagnostic(kind, "", text, SuggestRemedy(reach, context, losses))
             .WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);

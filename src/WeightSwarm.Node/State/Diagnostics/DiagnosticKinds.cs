@@ -332,6 +332,12 @@ public static class DiagnosticKinds
     public static readonly DiagnosticKind Draining =
         new("draining", Note, "this node is handing its copies over") { IsWarning = true };
 
+    /// <summary>
+    /// Another node's owner wants space back. Unless the owner has set a deadline, that node keeps its copies until
+    /// other nodes have proved theirs.
+    /// </summary>
+    public static readonly DiagnosticKind Handover = new("handover", Note, "other nodes are handing copies over");
+
     // The service. The CLI detects most of these itself.
 
     /// <summary>The daemon is stopped or has failed, so nothing is shared or monitored.</summary>

@@ -17,6 +17,7 @@ public sealed class RemedyCoverageTests
         ["origin-unusable"] = "other sources are used",
         ["origin-changed"] = "`health` only explains, and the target rises by itself",
         ["audits-failed"] = "`why` only explains, and other nodes replace the copies",
+        ["handover"] = "it ends by itself, or with a remedy of model-at-risk",
         ["key-waiting"] = "it ends by itself once another node is online",
     };
 

@@ -84,7 +84,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     {
         var scarce = ModelHealthReport.Enumerate(reach)
             .Where(health => health.WeightsRisk is not (ModelLossRisk.Checking or ModelLossRisk.Arriving))
-            .Where(health => health.Entry.Slices > 0 && health.Expected < health.Needed).ToList();
+            .Where(health => health.Entry.Slices > 0 && health.Kept < health.Needed).ToList();
         if (scarce.Count == 0) return [];
         RepairProgressChecker actual = new(reach, acceptsSingleCopy), usual = new(Usual, acceptsSingleCopy),
             awaited = new(Awaited, acceptsSingleCopy);
@@ -111,7 +111,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
         PlannerNodeTable usual = new(Usual.View, reach.Now), awaited = new(Awaited.View, reach.Now);
         foreach (var model in ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = models })))
             foreach (var commit in model.Commits)
-                if (GetState(commit, Math.Min(model.Needed, model.Expected)) is not AlertState.None and var state)
+                if (GetState(commit, Math.Min(model.Needed, model.Kept)) is not AlertState.None and var state)
                     yield return (commit, state);
 
         AlertState GetState(CommitHealth commit, int needed)
@@ -119,7 +119,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
             if (commit.Group.IsHistory) return AlertState.None;
             if (commit.Risk == ModelLossRisk.Lost) return Lasting;
             var timings = reach.View.Policy.Timings;
-            if (!commit.Group.IsMain || commit.Risk == ModelLossRisk.Checking || commit.Expected >= needed
+            if (!commit.Group.IsMain || commit.Risk == ModelLossRisk.Checking || commit.Kept >= needed
                 || commit.Group.IsNewerThan(timings.CommitSpreadMs, reach.Now)
                 || CountAfterReturn(commit, Usual, usual) >= needed) return AlertState.None;
             // A laptop on battery is paused, so it may be online and still take a night to fetch a commit.
@@ -174,7 +174,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
         var fetchers = commit.Awaited.Where(node => later.IsOnline(node) && GetsNewChance(node))
             .Where(node => reach.View.FindMember(node) is not null);
         var group = commit.Group with { Confirmed = [.. sources.Concat(fetchers).Order()] };
-        return CommitHealth.Rate(later, nodes, commit.Model, group).Expected;
+        return CommitHealth.Rate(later, nodes, commit.Model, group).Kept;
     }
 
     /// <summary>

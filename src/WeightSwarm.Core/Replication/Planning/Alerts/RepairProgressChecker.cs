@@ -30,7 +30,7 @@ internal sealed class RepairProgressChecker(PeerReachability reach, Func<ModelVi
             if (tally.IsLost) return (RepairProgress.Lost, null);
             var copies = reach.CountCopies(counted);
             var enough = isOneEnough ? Math.Clamp(tally.Counts.Durable, 1, needed) : needed;
-            if (result.Progress == RepairProgress.Blocked || copies.Expected >= enough) continue;
+            if (result.Progress == RepairProgress.Blocked || copies.Kept >= enough) continue;
             var (obstacle, isFetching) = (_placement.Find(model, slice), tally.Counts.Claims > 0);
             var lacksSource = copies.Online + tally.Sources == 0 || obstacle is { LacksPath: true };
             bool LacksDestination() => !isFetching && !_placement.HasCandidate(model, slice);

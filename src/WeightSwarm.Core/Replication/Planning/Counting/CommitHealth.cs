@@ -18,6 +18,9 @@ public sealed record CommitHealth(ModelView Model, CommitGroup Group, int Counte
     /// <summary>The holders of weights that have not confirmed the commits.</summary>
     public IEnumerable<NodeId> Awaited => ListAwaited(Model, Group);
 
+    /// <inheritdoc cref="ModelHealth.Kept"/>
+    public int Kept { get; init; }
+
     /// <inheritdoc cref="ModelHealth.Expected"/>
     internal int Expected { get; init; }
 
@@ -58,7 +61,7 @@ public sealed record CommitHealth(ModelView Model, CommitGroup Group, int Counte
             Claims = [],
         });
         var risk = health.Risk < ModelLossRisk.Checking ? health.Risk : RateUncounted(reach, model, group);
-        return new CommitHealth(model, group, health.Counted, risk) { Expected = health.Expected };
+        return new CommitHealth(model, group, health.Counted, risk) { Expected = health.Expected, Kept = health.Kept };
     }
 
     private static IEnumerable<NodeId> ListAwaited(ModelView model, CommitGroup group) => model.Holders

@@ -50,6 +50,12 @@ public sealed record ModelHealth(
     /// <summary>The fewest staying replicas that are online or whose node is away as usual, over all slices.</summary>
     public int Expected { get; init; }
 
+    /// <summary>
+    /// Like <see cref="Expected"/>, but includes the replicas whose handover has no deadline, since it cannot delete a
+    /// last copy. Alerts rely on them, but the risk level does not.
+    /// </summary>
+    public int Kept { get; init; }
+
     /// <summary>The number of <see cref="Expected"/> replicas below which the model cannot be safe.</summary>
     public int Needed => Math.Min(2, Target);
 
@@ -145,7 +151,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
         int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
         var (target, counter) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));
-        var (staying, risk) = (most, model.Entry.Slices == 0 ? ModelLossRisk.Lost : ModelLossRisk.Safe);
+        var (staying, kept, risk) = (most, most, model.Entry.Slices == 0 ? ModelLossRisk.Lost : ModelLossRisk.Safe);
         foreach (var (slice, slices) in ColocatedSliceRange.Split(model, reach.View))
         {
             var countedSlice = counter.Count(slice, withOwnClaim: true);
@@ -161,6 +167,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             var copies = reach.CountCopies(countedSlice);
             online = Math.Min(online, copies.Online);
             expected = Math.Min(expected, copies.Expected);
+            kept = Math.Min(kept, copies.Kept);
             usable = Math.Min(usable, copies.Expected - copies.NoPath);
         }
         var (needed, unreachable) = (Math.Min(2, target), reach.Check(model));
@@ -175,6 +182,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             Whole = Math.Min(counted, CountWhole(nodes, counter)),
             Leaving = counted - staying,
             Expected = expected,
+            Kept = kept,
             LacksPath = lacksPath,
             Unreachable = unreachable,
         };

@@ -135,21 +135,25 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
 
     /// <summary>
     /// Classifies the replicas of a slice that count. <c>Expected</c> ones are staying, and online or away as usual;
-    /// <c>NoPath</c> ones are expected, but cannot be read from here.
+    /// <c>Kept</c> ones are expected, or would be but for a handover without a deadline; <c>NoPath</c> ones are
+    /// expected, but cannot be read from here.
     /// </summary>
-    internal (int Online, int Expected, int NoPath) CountCopies(CountedSlice counted)
+    internal (int Online, int Expected, int Kept, int NoPath) CountCopies(CountedSlice counted)
     {
         var (counter, slice) = (counted.Counter, counted.Slice);
-        int online = 0, expected = 0, noPath = 0;
+        int online = 0, expected = 0, kept = 0, noPath = 0;
         for (var at = 0; at < counted.Statuses.Length; at++)
         {
             if (counted.Statuses[at] != ReplicaCountingDecision.Counted || counter.IsAway(at, slice)) continue;
-            var node = counter.Model.Holders[at].Node;
+            var holder = counter.Model.Holders[at];
+            var (node, isLeaving) = (holder.Node, counter.IsLeaving(at, slice));
+            var isAround = IsOnline(node) || view.Nodes[node].IsAwayAsUsual(now);
             if (IsOnline(node)) online++;
-            if (counter.IsLeaving(at, slice)) continue;
-            if (IsOnline(node) || view.Nodes[node].IsAwayAsUsual(now)) expected++;
+            if (isAround && !(isLeaving && holder.MayHaveDeadline)) kept++;
+            if (isLeaving) continue;
+            if (isAround) expected++;
             if (Check(node) == UnreachableReason.NoPath) noPath++;
         }
-        return (online, expected, noPath);
+        return (online, expected, kept, noPath);
     }
 }

@@ -48,8 +48,11 @@ public enum ObstacleKind
     /// <summary>A rule of its owner declines the model.</summary>
     Declines,
 
-    /// <summary>The member is handing its copies over.</summary>
+    /// <summary>The member is handing all its copies over.</summary>
     Draining,
+
+    /// <summary>The member is handing over its copy of the model, or a part of it.</summary>
+    HandingOver,
 
     /// <summary>The founder or this node's owner has blocked the member.</summary>
     Blocked,

@@ -153,6 +153,14 @@ internal sealed class SwarmFixture
         return this;
     }
 
+    /// <summary>Adds a holding of the first model that its node is handing over without a deadline.</summary>
+    public SwarmFixture HandsOver(int node, params int[] slices)
+    {
+        var all = SliceSet.Create(slices);
+        _holders.Add((0, new ModelSlicesOnNode(Id(node), all, all, false) { Waits = true }));
+        return this;
+    }
+
     /// <summary>Adds a holding of the first model on a volume that has been unavailable for the given time.</summary>
     public SwarmFixture HoldsAway(int node, long awayMs, params int[] slices)
     {

@@ -1,8 +1,10 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Core.Replication.Planning;
@@ -43,7 +45,7 @@ public sealed class SmallNetworkCheckTests
             "disk" => CreateNetwork(1, 3).Node(2).HoldsAway(2, awayMs: 1_000, 0),
             "overdue" => CreateNetwork(1, 2, 3).Node(2, absentMs: TimingProfile.Drill.NightMs + 1),
             "gone" => CreateNetwork(1, 2, 3).Node(2, absentMs: TimingProfile.Drill.GraceMs + 1),
-            "draining" => CreateNetwork(1, 2, 3).Node(2, draining: true),
+            "draining" => CreateNetwork(1, 3).Node(2, draining: true),
             _ => CreateNetwork(1, 3),
         }));
 
@@ -65,6 +67,50 @@ public sealed class SmallNetworkCheckTests
 
         Assert.EndsWith("has a missing disk", verdict.Obstacle, StringComparison.Ordinal);
         Assert.EndsWith("reconnect the disk", verdict.Remedies.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    [InlineData(4, true)]
+    [InlineData(4, false)]
+    public void WaitingHandover_IsANote_ThatNamesItsNode_AndItsCopyIsNotReliedOn(int nodes, bool drains)
+    {
+        Check(CreateNetwork([.. Enumerable.Range(1, nodes)]).WithCopies(nodes));
+        var swarm = CreateNetwork([.. Enumerable.Range(1, nodes).Except([2])]).WithCopies(nodes)
+            .Node(2, free: 0, draining: drains).HandsOver(2, 0);
+
+        var found = Check(swarm);
+
+        Assert.All(found, note => Assert.Equal(Severity.Note, note.Kind.Severity));
+        Assert.Empty(Alert.FromDiagnostics(found));
+        var handover = Assert.Single(found, note => note.Kind.Name == "handover");
+        Assert.Equal("garage is handing copies over", handover.Kind.Brief);
+        Assert.Equal(nodes == 2 ? "weightswarm invite" : "", handover.Command);
+        Assert.DoesNotContain(
+            ModelDiagnostics.CheckModels(PeerReachability.FromView(swarm.SeenBy(2), SwarmFixture.Now)),
+            own => own.Kind.Severity > Severity.Note || own.Kind.Name == "handover");
+        Assert.Equal(0, ModelHealthReport.FromView(swarm.SeenBy(1), SwarmFixture.Now).Count(ModelLossRisk.Safe));
+    }
+
+    [Fact]
+    public void HandoverWithADeadline_IsADanger_ThatNamesItsNode_IfItLeavesOneCopy()
+    {
+        Assert.Empty(ListProblems(CreateNetwork(1, 3).Node(2, free: 0).Holding(2, [0], [0]).WithCopies(3)));
+        _remembered = [];
+
+        var problem = Assert.Single(ListProblems(CreateNetwork(1).Node(2, free: 0).Holding(2, [0], [0])));
+
+        Assert.Equal(Severity.Danger, problem.Kind.Severity);
+        Assert.Matches(@"about to delete .* because garage \(\w+\) is handing copies over$", problem.Text);
+    }
+
+    [Fact]
+    public void OnlyCopy_IsStillALastCopy_WhileItsHandoverWaits()
+    {
+        var problem = Assert.Single(ListProblems(CreateNetwork().Node(1, free: 0).Node(2).HandsOver(2, 0)));
+
+        Assert.Equal("a model is down to its last copy", problem.Kind.Brief);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Protocol.Records;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using WeightSwarm.Tests.Core.Swarm;
@@ -18,15 +19,17 @@ public sealed class UncountedCopyTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void LeavingCopies_AreReported_EvenIfASingleCopyIsAccepted(bool drains)
+    public void CopiesWithADeadline_AreReported_EvenIfASingleCopyIsAccepted(bool drains)
     {
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, slices: 2)).Node(1, free: 0);
         foreach (var node in new[] { 2, 3 })
-            swarm.Node(node, draining: drains).Holding(node, [0, 1], drains ? [] : [1]);
+            swarm.Node(node, draining: drains).Holding(node, [0, 1], drains ? [0, 1] : [1]);
         var reach = PeerReachability.FromView(swarm.SeenBy(1), SwarmFixture.Now);
 
         var health = ModelHealthReport.Compute(reach).Models[0];
-        var problem = Assert.Single(ModelDiagnostics.CheckModels(reach, accepted: new AcceptedCopies(null)));
+        var problem = Assert.Single(
+            ModelDiagnostics.CheckModels(reach, accepted: new AcceptedCopies(null)),
+            found => found.Kind.Severity > Severity.Note);
 
         Assert.Equal((2, 2, ModelLossRisk.Critical), (health.Counted, health.Leaving, health.Risk));
         Assert.Contains("org/model-0 are about to delete", problem.Text, StringComparison.Ordinal);
