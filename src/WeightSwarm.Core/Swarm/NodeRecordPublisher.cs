@@ -14,6 +14,7 @@ internal sealed class NodeRecordPublisher(
 
     private AdvertisedNodeInfo? _self;
     private long _freeBytes, _donatedBytes, _withdrawnBytes;
+    private bool _isDiskMissing;
     // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
     private V1.Node? _body;
     private bool _isPrivate;
@@ -43,6 +44,7 @@ internal sealed class NodeRecordPublisher(
         if ((freeBytes, space.DonatedBytes, space.WithdrawnBytes) != (_freeBytes, _donatedBytes, _withdrawnBytes))
             (_freeBytes, _donatedBytes, _withdrawnBytes, _body) =
                 (freeBytes, space.DonatedBytes, space.WithdrawnBytes, null);
+        if (space.IsDiskMissing != _isDiskMissing) (_isDiskMissing, _body) = (space.IsDiskMissing, null);
     }
 
     /// <summary>Corrects this node's recorded start time if a wall clock change has left it in the future.</summary>
@@ -70,8 +72,8 @@ internal sealed class NodeRecordPublisher(
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
     /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name,
-    /// a drain, a change of findability, a housemate that changes a count, and the deletion of the last withdrawn
-    /// model, which ends the advice to delete it.
+    /// a drain, a missing disk, a change of findability, a housemate that changes a count, and the deletion of the last
+    /// withdrawn model, which ends the advice to delete it.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -83,6 +85,7 @@ internal sealed class NodeRecordPublisher(
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
             || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate
             || body.Unfindable != _published.Unfindable || body.FindableGateway != _published.FindableGateway
+            || body.DiskMissing != _published.DiskMissing
             || (body.WithdrawnBytes, _published.WithdrawnBytes) is (0, > 0);
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
@@ -116,6 +119,7 @@ internal sealed class NodeRecordPublisher(
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
             FreeBytes = (ulong)AdvertisedDiskSizeRounder.Quantise(_freeBytes),
             WithdrawnBytes = (ulong)_withdrawnBytes,
+            DiskMissing = _isDiskMissing,
             Name = self.Name,
             Operator = self.Operator,
             Site = self.Site,

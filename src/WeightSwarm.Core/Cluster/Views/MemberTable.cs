@@ -255,6 +255,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         DonatedBytes = (long)node.DonatedBytes,
         FreeBytes = (long)node.FreeBytes,
         WithdrawnBytes = (long)Math.Min(node.WithdrawnBytes, node.DonatedBytes),
+        IsDiskMissing = node.DiskMissing,
         Operator = node.Operator,
         Site = node.Site,
         Asn = node.Asn,

@@ -104,6 +104,8 @@ public sealed record NodeView
     public long DescribedMs { get; init; } = long.MaxValue;
     /// <summary>Donated space that withdrawn models use, in bytes; at most what is donated. Only for reports.</summary>
     public long WithdrawnBytes { get; init; }
+    /// <summary>Whether one of the node's donated folders is unavailable or was deleted. Only for reports.</summary>
+    public bool IsDiskMissing { get; init; }
     /// <summary>The label that says who operates the node, as the node declares it; empty for none.</summary>
     public string Operator { get; init; } = "";
     /// <summary>The label of the node's physical site; empty for none.</summary>

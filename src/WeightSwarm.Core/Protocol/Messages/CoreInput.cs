@@ -118,6 +118,9 @@ public abstract record CoreInput
 
         /// <summary>The donated space that the owner could free by deleting withdrawn models, in bytes.</summary>
         public long WithdrawnBytes { get; init; }
+
+        /// <summary>Whether a donated folder is unavailable or was deleted.</summary>
+        public bool IsDiskMissing { get; init; }
     }
 
     /// <summary>The complete set of models that can currently be fetched from their download origin.</summary>

@@ -36,6 +36,12 @@ public sealed class AlertEvaluator(PeerReachability reach)
 
     private PeerReachability Awaited => _awaited ??= AssumeAwaitedReturned();
 
+    private List<NodeView> WithMissingDisk => field ??=
+    [
+        .. reach.View.Nodes.Values.Where(node => node is { IsDiskMissing: true, IsCounted: true, DonatedBytes: > 0 }
+            && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs),
+    ];
+
     // What the node knew before it slept may be out of date until it has heard from its peers.
     private bool IsWaking => reach.AwakeMs < reach.View.Policy.Timings.OnlineMs;
 
@@ -145,10 +151,14 @@ public sealed class AlertEvaluator(PeerReachability reach)
 
     /// <summary>
     /// Lists the holders whose copy has failed: they report its disk as unavailable, are overdue but still counted, or
-    /// failed an audit.
+    /// failed an audit. A deleted folder leaves no holding, so a member with a missing disk is also listed if it lacks
+    /// some of the model.
     /// </summary>
     public IEnumerable<MemberObstacle> ListFailedCopies(ModelView model)
     {
+        foreach (var node in WithMissingDisk)
+            if (!model.Holders.Any(holder => holder.Node == node.Id && holder.Verified.Count == model.Entry.Slices))
+                yield return new(node, ObstacleKind.DiskMissing);
         foreach (var holder in model.Holders)
         {
             if (holder.Verified.IsEmpty || reach.View.FindMember(holder.Node) is not { } node) continue;

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>The reasons why a member provides no copy, in the order in which they are reported.</summary>
 public enum ObstacleKind
 {
-    /// <summary>The disk with its copy is unavailable.</summary>
+    /// <summary>The disk that has its copy, or could take one, is unavailable.</summary>
     DiskMissing,
 
     /// <summary>Its copy has failed an audit by this node.</summary>

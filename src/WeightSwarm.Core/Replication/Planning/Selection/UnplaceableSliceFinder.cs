@@ -183,7 +183,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
                 Members.Add(member.IsUnlocated ? new MemberObstacle(member, ObstacleKind.Unlocated)
                     : new MemberObstacle(member, ObstacleKind.SharedLocation, nodes.Nodes[by]));
             else if (member.DonatedBytes == 0) Members.Add(new(member, ObstacleKind.NoDonation));
-            else if (nodes.FreeBytes[node] < bytes) Members.Add(new(member, ObstacleKind.Full));
+            else if (nodes.FreeBytes[node] < bytes)
+                Members.Add(new(member, member.IsDiskMissing ? ObstacleKind.DiskMissing : ObstacleKind.Full));
             else return TryRecordNoPath(member);
             return true;
         }
@@ -195,6 +196,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             Add(parts, Count(ObstacleKind.NoPath), "cannot reach any copy", "cannot reach any copy");
             if (Count(ObstacleKind.Declines) > 0) parts.Add(DescribeDeclines());
             Add(parts, Count(ObstacleKind.Full), "is full", "are full");
+            Add(parts, Count(ObstacleKind.DiskMissing), "has a missing disk", "have a missing disk");
             Add(parts, Count(ObstacleKind.NoDonation), "donates no space", "donate no space");
             Add(parts, Count(ObstacleKind.SharedLocation), "shares a location with an existing copy",
                 "share a location with an existing copy");

@@ -100,6 +100,13 @@ internal sealed class SwarmFixture
         return this;
     }
 
+    /// <summary>Makes an existing node report that a donated folder is missing.</summary>
+    public SwarmFixture MissesDisk(int number)
+    {
+        _nodes[Id(number)] = _nodes[Id(number)] with { IsDiskMissing = true };
+        return this;
+    }
+
     /// <summary>Sets how long existing nodes are usually away.</summary>
     public SwarmFixture UsuallyAway(long forMs, params int[] numbers)
     {

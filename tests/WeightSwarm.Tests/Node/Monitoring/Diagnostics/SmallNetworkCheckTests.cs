@@ -32,6 +32,7 @@ public sealed class SmallNetworkCheckTests
 
     [Theory]
     [InlineData("disk", "has a missing disk", "reconnect the disk")]
+    [InlineData("deleted", "has a missing disk", "reconnect the disk")]
     [InlineData("overdue", "is offline", "switch the machine on")]
     [InlineData("gone", "has been offline for too long", "`weightswarm acknowledge few-copies`")]
     [InlineData("draining", "is draining", "`weightswarm invite`")]
@@ -43,6 +44,7 @@ public sealed class SmallNetworkCheckTests
         var problem = Assert.Single(ListProblems(failure switch
         {
             "disk" => CreateNetwork(1, 3).Node(2).HoldsAway(2, awayMs: 1_000, 0),
+            "deleted" => CreateNetwork(1, 3).Node(2, free: 0).MissesDisk(2),
             "overdue" => CreateNetwork(1, 2, 3).Node(2, absentMs: TimingProfile.Drill.NightMs + 1),
             "gone" => CreateNetwork(1, 2, 3).Node(2, absentMs: TimingProfile.Drill.GraceMs + 1),
             "draining" => CreateNetwork(1, 3).Node(2, draining: true),
@@ -112,6 +114,19 @@ public sealed class SmallNetworkCheckTests
 
         Assert.Equal("a model is down to its last copy", problem.Kind.Brief);
     }
+
+    [Fact]
+    public void DeletedFolder_IsNamedAsTheCauseOfALastCopy()
+    {
+        var problems = ListProblems(CreateNetwork(1).Node(2, free: 0).MissesDisk(2));
+
+        Assert.Equal(["no-spare-node", "model-at-risk"], problems.Select(problem => problem.Kind.Name));
+        Assert.All(problems, problem => Assert.Matches(@"garage \(\w+\) has a missing disk$", problem.Text));
+    }
+
+    [Fact]
+    public void MissingDisk_IsNoProblem_OnceItsNodeHasEverythingAgain() =>
+        Assert.Empty(ListProblems(CreateNetwork(1, 2, 3).MissesDisk(2)));
 
     [Fact]
     public void OnlyFriendLeaves_IsShownAsOneProblem_WithoutAdviceOnPorts()
