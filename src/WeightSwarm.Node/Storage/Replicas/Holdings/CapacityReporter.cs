@@ -30,7 +30,8 @@ internal sealed class CapacityReporter(
 
     public void Report()
     {
-        var donations = ledger.GetStatus().RemoveAll(d => !d.AcceptsSlices);
+        var all = ledger.GetStatus();
+        var donations = all.RemoveAll(d => !d.AcceptsSlices);
         var available = donations.ToDictionary(
             d => d.Donation.Id,
             d => Math.Max(0, GetUsableBytes(d) - PlannedMoveBytes.GetValueOrDefault(d.Donation.Id)));
@@ -52,6 +53,7 @@ internal sealed class CapacityReporter(
             Reserved = reserved,
             IsPaused = gate.Fetches.IsPaused,
             WithdrawnBytes = WithdrawnCopy.List(table, store).Sum(copy => copy.Bytes),
+            IsDiskMissing = all.Any(d => d is { State: DonationState.Away, Donation.Returning: false }),
         });
     }
 
