@@ -45,6 +45,13 @@ public sealed class OriginAvailabilityVerdict
     public bool HasVanished => HasChanged && Verdict is not { State: OriginStatus.Moved };
 
     /// <summary>
+    /// Whether nothing shows that the model has vanished. A lost model may have no holder to vote, so without a verdict
+    /// any node's report counts.
+    /// </summary>
+    public bool MayBeHosted =>
+        Verdict is null ? _otherChanges.All(change => change.State == OriginStatus.Moved) : !HasVanished;
+
+    /// <summary>
     /// Scores a node that stores a model. The nodes with the lowest scores check the model's download URL.
     /// </summary>
     public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>

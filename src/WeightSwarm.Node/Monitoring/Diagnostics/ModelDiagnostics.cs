@@ -63,7 +63,7 @@ internal sealed class ModelDiagnostics(
             var remedies = isNextStep && !first.Verdict.Remedies.Choices.IsEmpty ? first.Verdict.Remedies
                 : SuggestRemedy(first, reach, portAdvice);
             var awaitsHolders = isLost && hasMoved?.Invoke(id) == true;
-            if (!awaitsHolders && unshared?.Contains(id) == true)
+            if (!awaitsHolders && unshared?.Contains(id) == true && !ModelVerdictEvaluator.MayRefetch(first.Model))
                 remedies = AddWithdrawal(remedies, first.Health, context);
             // Problems of one kind must differ in what they are about.
             var about = index == groups.Count - 1 ? "" : first.Health.Entry.Model;

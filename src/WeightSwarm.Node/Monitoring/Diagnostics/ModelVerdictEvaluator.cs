@@ -33,7 +33,7 @@ public sealed class ModelVerdictEvaluator(
         var verdict = new ModelVerdict(condition, "", RemedyList.None, failure, hasSpareNode);
         if (!hasSlices || condition == ModelCondition.Checking) return verdict;
 
-        var hasSource = condition < ModelCondition.Offline;
+        var hasSource = condition < ModelCondition.Offline || (condition == ModelCondition.Lost && MayRefetch(model));
         var lacksTaker = hasSource && (failure is not null || (!hasSpareNode && model.Claims.IsEmpty));
         var isScarce = health.Expected < health.Needed;
         if (!lacksTaker && !isScarce) return verdict;
@@ -43,16 +43,18 @@ public sealed class ModelVerdictEvaluator(
         var includesCounted = isScarce && condition != ModelCondition.Lost;
         List<MemberObstacle> obstacles = [.. _placement.ListHolderObstacles(model, slice, includesCounted)];
         if (includesCounted) obstacles.AddRange(HandoverCheck.ListHandovers(reach.View, model));
+        var causes = obstacles.DistinctBy(obstacle => obstacle.Node.Id).ToList();
         if (lacksTaker) obstacles.AddRange(_placement.ListTakerObstacles(model, slice));
         obstacles = [.. obstacles.DistinctBy(obstacle => obstacle.Node.Id)];
+        var remedies = _remedies.Suggest(obstacles, lacksTaker);
         return verdict with
         {
             Obstacle = model.Origin.HasVanished && ModelArrival.Find(model) is { } arrival
                 ? $"it {OriginStatusMessages.Format(model, reach.View.Policy)}, and {arrival.FormatMissing()} " +
                     "had not arrived"
-                : ObstacleFormatter.Describe(reach.View, obstacles),
-            Remedies = condition == ModelCondition.Lost ? SuggestRecovery(model)
-                : _remedies.Suggest(obstacles, lacksTaker),
+                // A lack of space keeps a lost model from returning, but is not why it is lost.
+                : ObstacleFormatter.Describe(reach.View, condition == ModelCondition.Lost ? causes : obstacles),
+            Remedies = condition == ModelCondition.Lost ? SuggestRecovery(model, remedies) : remedies,
             LacksSpace = failure is { LacksPath: false } && obstacles.Exists(each => each.Kind == ObstacleKind.Full),
         };
     }
@@ -65,6 +67,14 @@ public sealed class ModelVerdictEvaluator(
                 ObstacleFormatter.DescribeShortfall(next.Model.Model, next.Copies, next.MissingBytes)),
         };
 
-    private RemedyList SuggestRecovery(ModelView model) => LostModelRemedy.Format(
-        $"{model.Entry.ModelId}", hasMoved?.Invoke(model.Entry.ModelId) == true, model.Entry.Model, context.CanCurate);
+    /// <summary>Whether nodes can be expected to download a model's lost data from its origin.</summary>
+    internal static bool MayRefetch(ModelView model) => model.Entry.Origin.Length > 0 && model.Origin.MayBeHosted;
+
+    private RemedyList SuggestRecovery(ModelView model, RemedyList forSpace)
+    {
+        var (id, name) = ($"{model.Entry.ModelId}", model.Entry.Model);
+        var awaitsHolders = hasMoved?.Invoke(model.Entry.ModelId) == true;
+        return awaitsHolders || !MayRefetch(model) ? LostModelRemedy.Format(id, awaitsHolders, name, context.CanCurate)
+            : LostModelRemedy.FormatHosted(id, name, OriginStatusMessages.GetHost(model, reach.View.Policy), forSpace);
+    }
 }

@@ -22,6 +22,15 @@ public static class LostModelRemedy
     internal static RemedyList FormatRemoved(string modelId, string name = "the model") =>
         RiskyRemedy.Withdraw(modelId, name).Or(FormatRecovery(modelId, name));
 
+    /// <summary>Returns the choices if the origin may still have the model. They include no withdrawal.</summary>
+    /// <param name="modelId">The model's id in hex.</param>
+    /// <param name="name">The model's name.</param>
+    /// <param name="host">The origin's host name.</param>
+    /// <param name="forSpace">The ways to get a node that can store the model; none if there is one.</param>
+    internal static RemedyList FormatHosted(string modelId, string name, string host, RemedyList forSpace) =>
+        RemedyList.FromString($"As long as {host} has it, a node with free space downloads it from there again")
+            .Or(forSpace).Or(FormatRecovery(modelId, name));
+
     private static RemedyList FormatRecovery(string modelId, string name) =>
         RemedyAction.Add(MagnetPrefix + modelId, $"Bring {name} back").Suggest(
             command => $"If another network or a torrent client seeds it, bring it back with {command}; anyone who " +

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -41,6 +42,26 @@ public sealed class ModelDiagnosticsTests
         Assert.StartsWith("weightswarm add", accident.Command, StringComparison.Ordinal);
         Assert.Contains($"`{withdraw}`", accident.Remedy, StringComparison.Ordinal);
         Assert.Equal(withdraw, removed.Command);
+    }
+
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(OriginStatus.There, false)]
+    [InlineData(OriginStatus.Moved, false)]
+    [InlineData(OriginStatus.Gone, true)]
+    public void LostModel_LeadsToWithdrawal_OnlyIfItsOriginCannotSupplyIt(OriginStatus? origin, bool isAdvised)
+    {
+        var model = SwarmFixture.Model(0, slices: 1) with { Origin = "https://hub.example/org/m/resolve/main/" };
+        var view = new SwarmFixture().With(model).Nodes(1, 2, free: 0).SeenBy(1);
+        var reach = PeerReachability.FromView(origin is { } state ? WithOrigin(view, state) : view, SwarmFixture.Now);
+
+        foreach (var unshared in new HashSet<Hash256>[] { [], [model.ModelId] })
+        {
+            var remedy = ModelDiagnostics.CheckModels(reach, isFounder: true, unshared: unshared).First().Remedy;
+
+            Assert.Equal(isAdvised, remedy.Contains("withdraw", StringComparison.Ordinal));
+            if (!isAdvised) Assert.Matches("^As long as hub.example has it.*donate more space", remedy);
+        }
     }
 
     [Fact]
