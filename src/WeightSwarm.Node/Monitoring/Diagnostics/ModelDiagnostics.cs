@@ -127,7 +127,8 @@ internal sealed class ModelDiagnostics(
         SwarmView view, List<RatedModel> models, string about, RemedyList remedies, bool isNextStep)
     {
         var (verdict, names) = (models[0].Verdict, models.ConvertAll(m => m.Health.Entry.Model));
-        var kind = isNextStep ? ModelRiskMessages.FirstCopy : ModelRiskMessages.GetKind(verdict.Condition, models.Count);
+        var kind = isNextStep ? ModelRiskMessages.FirstCopy
+            : ModelRiskMessages.GetKind(verdict.Condition, models.Count);
         var text = isNextStep ? $"There is only one copy of {SentenceFormatter.JoinFirst(names)} so far"
             : ModelRiskMessages.Describe(verdict.Condition, models.ConvertAll(m => m.Health));
         if (models[0].IsLastAnywhere)

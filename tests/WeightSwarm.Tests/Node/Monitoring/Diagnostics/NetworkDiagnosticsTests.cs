@@ -90,7 +90,7 @@ public sealed class NetworkDiagnosticsTests
         [
             CreateFriends().Holds(3, 0).Node(3, absentMs: TimingProfile.Drill.NightMs + 1),
             CreateFriends().Holds(3, 0).Node(3, absentMs: TimingProfile.Drill.GraceMs + 1),
-            CreateFriends().Holds(3, 0).Node(3, draining: true),
+            CreateFriends().Node(3, draining: true),
             CreateFriends().HoldsAway(3, awayMs: 1_000, 0),
         ],
         swarm => Assert.Equal("no-spare-node", Assert.Single(Check(swarm.SeenBy(1), new(Nodes: 3))).Kind.Name));
