@@ -50,6 +50,7 @@ internal static class StorageServices
         .AddSingleton<UnrecordedSliceScanner>()
         .AddSingleton<UncheckedSliceTracker>()
         .AddSingleton<SliceTrashBin>()
+        .AddSingleton<UnfinishedSliceCleaner>()
         .AddSingleton<LeftoverPieceScanner>()
         .AddSingleton<EmptyReplicaCreator>()
         .AddSingleton<SliceFetcher>()

@@ -58,8 +58,8 @@ public interface IReplicaOperations
 internal sealed class ReplicaOperations(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, OwnerDeadlines deadlines,
     DownloadedModelImporter importer, IdenticalFileFinder identical, ReplicaRescanRunner rescans,
-    DonatedSpaceReclaimer reclaimer, ErasureGate gate, ReplacedTrashCleaner trash, OneCopyConsents consents)
-    : IReplicaOperations
+    DonatedSpaceReclaimer reclaimer, ErasureGate gate, ReplacedTrashCleaner trash, SliceFetcher fetcher,
+    CapacityReporter capacity, UnfinishedSliceCleaner unfinished, OneCopyConsents consents) : IReplicaOperations
 {
     public ImmutableArray<string> DeadlinePreview => reclaimer.DeadlinePreview;
 
@@ -84,7 +84,11 @@ internal sealed class ReplicaOperations(
             var hasDeadline = deadlineMs is not null && change.IsCompletedSuccessfully && (await change).Accepted;
             if (hasDeadline && await change is { Outcome: DonateOutcome.QuotaChanged, Donation.Id: var id })
                 deadlines.CoverFetches(id);
+            if (change.IsCompletedSuccessfully && await change is { Accepted: true, Donation: { } changed }
+                && ledger.GetStatus(changed.Id) is { } status) fetcher.CancelIfTooSmall(status);
             await poller.ReconcileAsync(stopping);
+            await capacity.SettleReservationsAsync(stopping);
+            await unfinished.UpdateAsync(ledger.GetStatus(), stopping);
             // The reply lists what has to be handed over.
             await reclaimer.PublishDemandsAsync(hasDeadline, stopping);
             return change;

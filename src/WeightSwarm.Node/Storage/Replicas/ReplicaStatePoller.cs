@@ -3,6 +3,7 @@ using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Repair;
@@ -20,7 +21,7 @@ internal sealed class ReplicaStatePoller(
     CapacityReporter capacity, ReplicaSynchroniser synchroniser, DonatedVolumeMonitor volumes,
     LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, HandoverFinisher handovers,
     DonationCleaner cleaner, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
-    UnrecordedSliceScanner scanner, UncheckedSliceTracker checks, Clock clock)
+    UnrecordedSliceScanner scanner, UncheckedSliceTracker checks, UnfinishedSliceCleaner unfinished, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
     // daily, because their inodes are not all cached, and reading them would wake the disk.
@@ -98,6 +99,7 @@ internal sealed class ReplicaStatePoller(
         // A joining node does not yet know which of its models the network lists.
         if (timings is null) return;
         var donations = ledger.GetStatus();
+        if (await unfinished.UpdateAsync(donations, stopping)) donations = ledger.GetStatus();
         await reclaimer.UpdateAsync(donations, timings, snapshot, stopping);
         await handovers.FinishReturnAsync(donations, timings, stopping);
         foreach (var status in donations.Where(status => status.NeedsRecount))

@@ -32,6 +32,7 @@ internal sealed class DonationCleaner(
         await eraser.EraseSlicesAsync(replica, folder, wanted, reason, CloseAsync, stopping);
         if (permitted.IsEmpty) return permitted;
         foreach (var slice in replica.GetSlicesIn(folder, permitted).Slices) replica.Slices[slice].IsDropped = false;
+        folder.Scan.UnfinishedBytes = folder.Scan.UnfinishedBytes.RemoveRange(permitted.Slices);
         IdenticalFileFinder.OnUnlinked(others);
         if (await eraser.IsEmptyAsync(replica, folder)) await RemoveClosedAsync(replica, folder, stopping);
         else await torrents.ReopenAsync(replica, stopping);

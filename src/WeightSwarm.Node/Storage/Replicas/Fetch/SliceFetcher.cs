@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -29,6 +30,19 @@ internal sealed class SliceFetcher(
         reporter.OnFetchCancelled(model, slice);
         if (table.Models.TryGetValue(model, out var replica) && slice < replica.Entry.Slices)
             replica.CancelFetch(slice);
+    }
+
+    /// <summary>
+    /// Cancels the fetches into a donated folder whose size no longer has room for them. The planner learns that they
+    /// failed, and requests those again that still fit.
+    /// </summary>
+    public void CancelIfTooSmall(DonationStatus status)
+    {
+        var donation = status.Donation;
+        if (!donation.Returning && status.UsedBytes + status.ReservedBytes <= donation.QuotaBytes) return;
+        foreach (var (replica, folder) in table.ListFolders(donation.Id))
+            foreach (var slice in replica.Wanted.Where(slice => replica.GetFolder(slice) == folder))
+                replica.CancelFetch(slice);
     }
 
     private async Task OnMetadataAsync(Hash256 model, ModelContent? content, CancellationToken stopping)

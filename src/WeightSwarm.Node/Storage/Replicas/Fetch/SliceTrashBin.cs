@@ -22,7 +22,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed partial class SliceTrashBin(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonationCleaner cleaner,
-    ErasureEvidence evidence, CopyProofs proofs, Clock clock, ILogger<SliceTrashBin> log)
+    UnfinishedSliceCleaner unfinished, ErasureEvidence evidence, CopyProofs proofs, Clock clock,
+    ILogger<SliceTrashBin> log)
 {
     private static readonly ImmutableArray<ErasureReason> _reasons =
         [ErasureReason.OwnersOrder, ErasureReason.CopiesElsewhere];
@@ -85,7 +86,6 @@ internal sealed partial class SliceTrashBin(
     {
         var expiredMs = store.Deadlines.Read() - timings.TrashMs;
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
-        foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);
         var isUrgent = shortage.Values.Any(bytes => bytes > 0);
         if (!isUrgent && clock.Now.MonotonicMs < _reviewAtMs) return;
@@ -121,14 +121,14 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Frees space in a donated folder: first the partial data of cancelled fetches, then the trash, oldest first.
+    /// Frees space in a donated folder: first the unfinished slices, then the trash, oldest first.
     /// Returns whether <paramref name="bytes"/> is now available. <paramref name="only"/> limits the trash to delete.
     /// New data takes only the space of slices that another node has.
     /// </summary>
     public async Task<bool> FreeSpaceAsync(
         Guid donation, long bytes, CancellationToken stopping, IEnumerable<TrashedSlice>? only = null)
     {
-        if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await EmptyDroppedAsync(donation, stopping);
+        if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await unfinished.EraseAsync(donation, stopping);
         List<List<TrashedSlice>> refused = [];
         foreach (var model in (only ?? store.Trash.List()).GroupBy(item => item.Key))
         {
@@ -246,14 +246,6 @@ internal sealed partial class SliceTrashBin(
             store.Models.ForgetSlices(folder.Key, SliceSet.Create([slice]));
             folder.Scan.IsFlagged = folder.Scan.IsRequested = true;
         }
-    }
-
-    private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)
-    {
-        foreach (var (replica, folder) in table.ListFolders(donation))
-            if (replica.GetDroppedBytes(folder) > 0 && cleaner.CanErase(folder) && replica.IsLoadedFrom(folder))
-                await cleaner.EraseAsync(
-                    replica, folder, replica.GetSlicesIn(folder, replica.Dropped), ErasureReason.Unverified, stopping);
     }
 
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)

@@ -50,4 +50,7 @@ internal sealed class FolderScanState
 
     /// <summary>The slices that the last scan found to have some data but not all.</summary>
     public SliceSet Incomplete { get; set; } = SliceSet.Empty;
+
+    /// <inheritdoc cref="Inventory.FolderScanFindings.UnfinishedBytes"/>
+    public ImmutableDictionary<int, long> UnfinishedBytes { get; set; } = [];
 }

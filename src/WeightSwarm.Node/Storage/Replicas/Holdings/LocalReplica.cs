@@ -255,9 +255,23 @@ internal sealed class LocalReplica(
     public bool IsSupersededBy(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
 
-    /// <summary>Estimates the bytes already downloaded for the <see cref="Dropped"/> slices in a folder.</summary>
-    public long GetDroppedBytes(ReplicaFolder folder) => GetSlicesIn(folder, Dropped).Slices
-        .Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
+    /// <summary>
+    /// Returns the unfinished slices in a folder that nobody is fetching: the <see cref="Dropped"/> ones, and those
+    /// that a scan found. The remainder of a slice that was once complete is not among them.
+    /// </summary>
+    public SliceSet GetUnfinished(ReplicaFolder folder)
+    {
+        var (dropped, found) = (GetSlicesIn(folder, Dropped), folder.Scan.UnfinishedBytes);
+        if (found.IsEmpty || !IsShared || !folder.IsWritable) return dropped;
+        return dropped.Union(SliceSet.Create(found.Keys.Where(slice =>
+            slices[slice] is { State: SliceState.Missing, WasSuspect: false }
+            && !Folders.Any(each => each.Partial.Contains(slice)))));
+    }
+
+    /// <summary>Estimates the bytes that the slices of <see cref="GetUnfinished"/> take.</summary>
+    public long GetUnfinishedBytes(ReplicaFolder folder) => GetUnfinished(folder).Slices.Sum(slice => Math.Max(
+        folder.Scan.UnfinishedBytes.GetValueOrDefault(slice),
+        Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100));
 
     /// <exception cref="InvalidOperationException">The transition is not allowed. That is a bug, and stops the daemon
     /// before it can do harm.</exception>

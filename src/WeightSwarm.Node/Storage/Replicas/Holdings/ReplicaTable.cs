@@ -147,14 +147,15 @@ internal sealed class ReplicaTable : IReadOnlyReplicaTable
         return status.AvailableBytes + GetReclaimableBytes(status.Donation.Id);
     }
 
-    /// <summary>Returns the bytes of a donated folder's trash and of its cancelled fetches.</summary>
+    /// <summary>Returns the bytes of a donated folder's trash and of its unfinished slices.</summary>
     public long GetReclaimableBytes(Guid donation) =>
-        FindFolders((replica, folder) => HasReclaimableData(replica) && folder.Donation == donation)
-            .Sum(each => each.Replica.GetDroppedBytes(each.Folder)
+        FindFolders((replica, folder) => HasReclaimableData(replica, folder) && folder.Donation == donation)
+            .Sum(each => each.Replica.GetUnfinishedBytes(each.Folder)
                 + each.Replica.GetSlicesIn(each.Folder, each.Replica.Trash).Slices
                     .Sum(each.Replica.Entry.GetSliceBytes));
 
-    private static bool HasReclaimableData(LocalReplica replica) => !replica.Trash.IsEmpty || !replica.Dropped.IsEmpty;
+    private static bool HasReclaimableData(LocalReplica replica, ReplicaFolder folder) =>
+        !replica.Trash.IsEmpty || !replica.GetUnfinished(folder).IsEmpty;
 
     /// <summary>
     /// Returns the model slices stored in a donated folder, by model id. <paramref name="withDuplicates"/> includes

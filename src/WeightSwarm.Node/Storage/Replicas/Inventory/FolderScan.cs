@@ -14,9 +14,18 @@ internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, 
 {
     public static FolderScanFindings None { get; } = new(SliceSet.Empty, SliceSet.Empty, SliceSet.Empty, 0);
 
+    /// <summary>
+    /// The bytes on disk of each incomplete slice that has gaps, as an interrupted fetch leaves them. One without gaps
+    /// is a damaged copy.
+    /// </summary>
+    public ImmutableDictionary<int, long> UnfinishedBytes { get; init; } = [];
+
     public FolderScanFindings Add(FolderScanFindings more) => new(
         Intact.Union(more.Intact), Incomplete.Union(more.Incomplete), Duplicates.Union(more.Duplicates),
-        FreedBytes + more.FreedBytes);
+        FreedBytes + more.FreedBytes)
+    {
+        UnfinishedBytes = UnfinishedBytes.SetItems(more.UnfinishedBytes),
+    };
 }
 
 /// <summary>
@@ -82,11 +91,18 @@ internal sealed class FolderScan
         if (Replica[slice] == SliceState.Held && Replica.GetFolder(slice) == Folder) return none;
         if (isLacking && IsIntact(slice, reader, isLoaded)) return none with { Intact = only };
         if (!isLoaded()) return none;
-        var freed = !Folder.IsWritable ? 0 : ModelFolderInspector.ListRanges(_model, slice).Sum(
+        var ranges = ModelFolderInspector.ListRanges(_model, slice).ToList();
+        var freed = !Folder.IsWritable ? 0 : ranges.Sum(
             range => ZeroBlockDeallocator.Punch(
                 Folder.Disk, range, isLacking, Replica.WriteLock,
                 () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
-        if (isLacking) return none with { Incomplete = only, FreedBytes = freed };
+        if (isLacking)
+        {
+            var bytes = ModelFolderInspector.CountDataBytes(_model, slice);
+            var hasGaps = bytes < ranges.Sum(range => range.End - range.Start);
+            var unfinished = hasGaps ? none.UnfinishedBytes.Add(slice, bytes) : none.UnfinishedBytes;
+            return none with { Incomplete = only, UnfinishedBytes = unfinished, FreedBytes = freed };
+        }
         var duplicates = ModelFolderInspector.FindSlicesWithData(_model, only, _includeLinked);
         return none with { Duplicates = duplicates, FreedBytes = freed };
     }

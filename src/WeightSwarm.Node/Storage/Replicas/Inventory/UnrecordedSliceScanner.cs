@@ -69,7 +69,7 @@ internal sealed partial class UnrecordedSliceScanner(
         if (replica.GetSlicesIn(folder, replica.Stored).Count == replica.Entry.Slices)
         {
             (state.Scanned, folder.Duplicates) = ((0, SliceSet.Empty), SliceSet.Empty);
-            state.Incomplete = SliceSet.Empty;
+            (state.Incomplete, state.UnfinishedBytes) = (SliceSet.Empty, []);
             return;
         }
         var (scan, seen, scanned) = (new FolderScan(replica, folder, store), state.Seen, state.Scanned);
@@ -172,6 +172,7 @@ internal sealed partial class UnrecordedSliceScanner(
             .Except(state.Incomplete).Except(folder.Duplicates).IsEmpty;
         state.Scanned = running.IsInconclusive ? null : (running.Fingerprint, scan.Stored);
         (state.Incomplete, folder.Duplicates, folder.IsAlias) = (findings.Incomplete, findings.Duplicates, false);
+        state.UnfinishedBytes = findings.UnfinishedBytes;
         if (findings.FreedBytes > 0) LogPunched(scan.Replica.Entry.Model, findings.FreedBytes, folder.SaveFolder);
         if (findings.FreedBytes > 0 || hasNewData) RequestRecount(folder);
     }
