@@ -4,11 +4,13 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -91,12 +93,18 @@ public sealed class DonationReporter(
 
     private IEnumerable<TrashInfo> ListTrash()
     {
-        var trashMs = swarm.Timings.TrashMs;
+        var (donations, isDraining) = (store.Donations.List(), store.Values.Drain.Get() is not null);
         return store.Trash.List()
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))
-            .Select(group =>
-                ReleaseReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
+            .Select(group => ReleaseReplyMapper.MapTrash(
+                [.. group], table.GetContent(group.Key.Key.Model)?.Entry,
+                group.All(IsDueNow) ? 0 : swarm.Timings.TrashMs));
+
+        bool IsDueNow(TrashedSlice item) => !item.Unproven
+            && table.Find(item.Key.Model) is { Listing: ListingState.Catalogued or ListingState.Local } replica
+            && donations.Any(donation => Paths.IsWithin(item.Key.Folder, donation.Path)
+                && TrashPolicy.IsWantedBack(item.Reason, replica.Listing, donation, isDraining));
     }
 
     private DonationInfo Map(DonationStatus status)

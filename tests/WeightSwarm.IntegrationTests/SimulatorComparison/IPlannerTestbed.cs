@@ -31,7 +31,7 @@ internal interface IPlannerTestbed : ITestbed
     Task<IReadOnlySet<(int Holder, int Slice)>> GetDistrustedAsync(int node);
 
     /// <summary>
-    /// Counts the slices in the running nodes' trash, and how many were released without proofs of possession.
+    /// Counts the slices that the running nodes have trashed and not restored, and how many of them lacked proofs.
     /// </summary>
     Task<(int Slices, int Unproven)> CountTrashAsync();
 }

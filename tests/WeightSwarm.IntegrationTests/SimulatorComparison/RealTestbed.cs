@@ -239,12 +239,12 @@ internal sealed class RealTestbed : IPlannerTestbed
             .Select(copy => (numbers[copy.NodeId], (int)slice.Slice))).ToHashSet();
     }
 
-    public async Task<(int Slices, int Unproven)> CountTrashAsync()
+    // From the logs, because a draining node erases its trash at once.
+    public Task<(int Slices, int Unproven)> CountTrashAsync()
     {
-        var replies = await Task.WhenAll(Running.Select(
-            node => _machines[node].Control.DonationsAsync(new DonationsRequest()).ResponseAsync));
-        var trash = replies.SelectMany(reply => reply.Trash).ToList();
-        return (trash.Sum(item => (int)item.Slices), trash.Sum(item => (int)item.Unproven));
+        int Count(string text) => Running.Sum(node => _machines[node].Daemon.Log.AsSpan().Count(text));
+        return Task.FromResult(
+            (Count(" to the trash ") - Count(": restored slice "), Count(" to the trash because the deadline ")));
     }
 
     private IEnumerable<int> Running => _machines.Where(m => m.Value.Daemon.IsRunning).Select(m => m.Key);

@@ -51,7 +51,6 @@ internal sealed class CrashSteps(CrashRound round, Random random)
             CrashOperation.Verify => (Start("verify"), 300),
             CrashOperation.Release => (await ReleaseAsync(), 8000),
             CrashOperation.Trash => (await ReachLogAsync("moved slice .* to the trash", ReleaseAsync), 60),
-            // Only a donation that is over its size erases its trash at once.
             CrashOperation.Erase => (await ReachLogAsync("Erasing .*from the trash", ShrinkAsync), 2),
             CrashOperation.Withdraw => (await ReachLogAsync("is withdrawn", CorruptAsync), 40),
             CrashOperation.Refetch => (await ReachLogAsync("bad pieces .*fetched again", CorruptAsync), 40),

@@ -75,7 +75,7 @@ internal static class DonatedSpaceSection
         DonationState.Present => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
         DonationState.Returning when donation is { SlicesHeld: 0, SlicesTrash: > 0 } =>
-            "Its copies are in the trash. You get this space back within seven days, and can cancel until then.",
+            "Its copies are erased once other nodes have proved theirs, or seven days after a deadline.",
         DonationState.Returning when donation.DeadlineMs > 0 =>
             "Its copies are given up at the deadline, even if no other node has taken them.",
         DonationState.Returning => "You get this space back once its copies have been handed over.",

@@ -80,9 +80,10 @@ public sealed class DroppedModelTests
         await swarm.DonateAsync(1, "100MB");
         await swarm.UntilAsync(
             async () => await Swarm.CountSlicesAsync(swarm[1]) == 1, "the other model to be handed over", Kept);
-        Assert.False(await IsDonationRemovedAsync(node), "its trash has not been emptied yet");
+        await swarm.UntilAsync(() => IsDonationRemovedAsync(node), "the donation to end", Kept);
         await swarm.WaitForCopiesAsync(swarm[0], Kept, 2);
-        Assert.Equal(2, Directory.EnumerateFiles(donation, "a.bin", SearchOption.AllDirectories).Count());
+        Assert.Equal(
+            ModelFolder.ComputeSha256(swarm.At("model1", "a.bin")), ModelFolder.ComputeSha256(FindModelFile(donation)));
     }
 
     private static async Task<bool> IsDonationRemovedAsync(InProcessDaemon node) =>

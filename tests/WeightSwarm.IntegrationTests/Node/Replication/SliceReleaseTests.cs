@@ -96,6 +96,8 @@ public sealed class SliceReleaseTests
         await using var swarm = await Swarm.StartAsync(2, copies: 2, slice: "2MiB");
         await swarm.DonateAsync(1, "64MiB");
         await AddAndReplicateAsync(swarm, copies: 2);
+        // With another copy online, the trash would be erased at once.
+        await swarm[0].KillAsync();
         await swarm[1].AskAsync("drain", "--deadline", "8s");
         var waiting = (await swarm[1].AskAsync("drain", "show"));
         Assert.Equal(Slices, waiting.GetProperty("slices_left").GetInt32());
@@ -103,13 +105,11 @@ public sealed class SliceReleaseTests
             async () => (await swarm[1].AskAsync("drain", "show")).GetProperty("slices_left").GetInt32() == 0,
             "the deadline to pass", Model);
         var trash = (await swarm[1].AskAsync("drain", "show")).GetProperty("trash")[0];
-        Assert.Equal((Slices, 1), (
-            trash.GetProperty("unproven").GetInt32(), trash.GetProperty("fewest_copies_elsewhere").GetInt32()));
+        Assert.Equal(Slices, trash.GetProperty("unproven").GetInt32());
 
         // Released slices stay released after a crash and are not advertised again.
         await swarm[1].KillAsync();
         await swarm[1].RestartAsync();
-        await swarm.WaitForPeersAsync(swarm[1], 1);
         var after = await swarm[1].AskAsync("drain", "show");
         Assert.True(after.GetProperty("draining").GetBoolean());
         Assert.Equal(0, after.GetProperty("slices_left").GetInt32());
@@ -117,7 +117,7 @@ public sealed class SliceReleaseTests
 
         // Cancelling the drain restores the slices from the trash without downloading them.
         await swarm[1].AskAsync("drain", "cancel");
-        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        await swarm.WaitUntilHeldAsync(swarm[1], Model);
         await swarm[1].WaitForLogAsync(": restored slice ");
     }
 

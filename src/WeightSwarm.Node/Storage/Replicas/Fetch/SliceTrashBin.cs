@@ -78,14 +78,15 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes trash that has expired or whose folder is short of space, finishes deletions that were interrupted, and
-    /// restores last copies.
+    /// Deletes trash that has expired or whose space is needed or wanted back, finishes deletions that were
+    /// interrupted, and restores last copies.
     /// </summary>
     public async Task UpdateAsync(
         IEnumerable<DonationStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
+        var folders = donations.ToDictionary(status => status.Donation.Id);
         var expiredMs = store.Deadlines.Read() - timings.TrashMs;
-        var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
+        var shortage = folders.ToDictionary(each => each.Key, each => SpaceToFreeCalculator.GetExcessBytes(each.Value));
         await EmptyLeftByOthersAsync(stopping);
         var isUrgent = shortage.Values.Any(bytes => bytes > 0);
         if (!isUrgent && clock.Now.MonotonicMs < _reviewAtMs) return;
@@ -94,8 +95,7 @@ internal sealed partial class SliceTrashBin(
         // Soon enough to use the proofs that arrive too late for this review.
         _reviewAtMs = clock.Now.MonotonicMs + timings.ProofValidityMs / 4;
         var network = await ReadNetworkAsync(timings, stopping);
-        var overdue = store.Donations.List().Where(each => each.Returning && each.DeadlineMs <= store.Deadlines.Read())
-            .Select(each => each.Id).ToHashSet();
+        var isDraining = store.Values.Drain.Get() is not null;
         foreach (var model in trash.GroupBy(item => item.Key))
         {
             if (table.Find(model.Key) is not var (replica, folder)
@@ -111,9 +111,12 @@ internal sealed partial class SliceTrashBin(
             // Let a fetch of the same model finish first, unless the space is needed now.
             var expired = items.Where(item => !replica.IsBusy && IsDue(item));
             var erased = await EraseAsync(replica, folder, needed.Union(ToSet(expired)), stopping);
-            if (overdue.Contains(folder.Donation.Value))
-                erased = erased.Union(await EraseOverdueAsync(
-                    replica, folder, items.Where(item => !erased.Contains(item.Slice)), stopping));
+            var wantedBack = ToSet(items.Where(item => TrashPolicy.IsWantedBack(
+                item.Reason, replica.Listing, folders[folder.Donation.Value].Donation, isDraining))).Except(erased);
+            // Not on the owner's order, so that a deadline can be cancelled until an unproved slice expires.
+            if (!replica.IsBusy && CanErase(replica, folder, wantedBack))
+                erased = erased.Union(
+                    await cleaner.EraseAsync(replica, folder, wantedBack, ErasureReason.CopiesElsewhere, stopping));
             shortage[folder.Donation.Value] -= erased.Slices.Sum(replica.Entry.GetSliceBytes);
             items.RemoveAll(item => erased.Contains(item.Slice));
             await RestoreLastCopiesAsync(replica, folder, items, needed, network, stopping);
@@ -197,18 +200,6 @@ internal sealed partial class SliceTrashBin(
             erased = erased.Union(await cleaner.EraseAsync(replica, folder, left, reason, stopping));
         }
         return erased;
-    }
-
-    /// <summary>
-    /// Erases what a deadline has released from a folder that the owner wants back, if another node proves its copy
-    /// now. The rest stays until it expires, so that the owner can still cancel.
-    /// </summary>
-    private async Task<SliceSet> EraseOverdueAsync(
-        LocalReplica replica, ReplicaFolder folder, IEnumerable<TrashedSlice> items, CancellationToken stopping)
-    {
-        var released = ToSet(items.Where(item => item.Unproven));
-        if (replica.IsBusy || !CanErase(replica, folder, released)) return SliceSet.Empty;
-        return await cleaner.EraseAsync(replica, folder, released, ErasureReason.CopiesElsewhere, stopping);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -176,24 +177,55 @@ public sealed class SliceTrashBinTests : IAsyncLifetime
         Assert.Equal(isErased, !File.Exists(_rig.GetFilePath("b")));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task OverdueFolder_KeepsTrash_ThatItsDeadlineDoesNotCover(bool donatesAgain)
+    [Fact]
+    public async Task FolderThatIsDonatedAgain_KeepsItsTrash()
     {
         var ledger = _rig.Get<DonationLedger>();
         _rig.AddPeer();
         ledger.Donate(0, _rig.Donation.Path, _rig.Store.Deadlines.StartTimer());
-        if (donatesAgain)
-        {
-            ledger.Donate(10_000_000, _rig.Donation.Path);
-            _rig.ReleaseUnproven(1, ReleaseReason.Drain);
-        }
-        else _rig.Release(1);
+        ledger.Donate(10_000_000, _rig.Donation.Path);
+        _rig.ReleaseUnproven(1, ReleaseReason.Drain);
 
         await UpdateAsync(_settled with { TrashMs = TimingProfile.Real.TrashMs });
 
         _rig.AssertIntact();
+    }
+
+    [Theory]
+    [InlineData("drain", ReleaseReason.Drain, true, true)]
+    [InlineData("drain", ReleaseReason.Trim, true, true)]
+    [InlineData("drain", ReleaseReason.Drain, false, false)]
+    [InlineData("donate 0", ReleaseReason.Drain, true, true)]
+    [InlineData("donate 0", ReleaseReason.Drain, false, false)]
+    [InlineData("donate less", ReleaseReason.Shrink, true, true)]
+    [InlineData("unshare", ReleaseReason.Drain, true, false)]
+    public async Task SpaceThatTheOwnerWantsBack_IsFreedAtOnce_IfACopyIsProved(
+        string command, ReleaseReason reason, bool isProved, bool isErased)
+    {
+        _rig.AddPeer();
+        _rig.PeersAnswer = isProved;
+        if (command == "drain") _rig.Store.Values.Drain.Save(new NodeDrainRequest(SinceMs: 1, DeadlineMs: null));
+        if (command == "donate 0") _rig.Get<DonationLedger>().Donate(0, _rig.Donation.Path);
+        _rig.Release(1, reason);
+
+        await UpdateAsync(_settled with { TrashMs = TimingProfile.Real.TrashMs });
+
+        Assert.Equal(isErased, !File.Exists(_rig.GetFilePath("b")));
+    }
+
+    [Theory]
+    [InlineData(ReleaseReason.Drain, true)]
+    [InlineData(ReleaseReason.Trim, false)]
+    public async Task AfterLeaving_OnlyWhatWasHandedOver_IsErasedAtOnce(ReleaseReason reason, bool isErased)
+    {
+        _rig.Release(1, reason);
+        await _rig.Queue.ReconcileAsync();
+        await _rig.SetListingAsync(ListingState.Local);
+
+        await UpdateAsync(_settled with { TrashMs = TimingProfile.Real.TrashMs });
+
+        Assert.Equal(isErased, !File.Exists(_rig.GetFilePath("b")));
+        Assert.True(File.Exists(_rig.GetFilePath("a")));
     }
 
     [Fact]
