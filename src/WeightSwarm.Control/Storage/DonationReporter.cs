@@ -114,6 +114,7 @@ public sealed class DonationReporter(
         {
             Path = status.Donation.Path,
             QuotaBytes = (ulong)status.Donation.QuotaBytes,
+            PreviousQuotaBytes = (ulong)store.Donations.GetPreviousQuota(status.Donation.Id),
             ReserveBytes = (ulong)status.Donation.ReserveBytes,
             UsedBytes = (ulong)(status.UsedBytes + status.HistoryBytes),
             VolumeFreeBytes = (ulong)(status.VolumeFreeBytes - status.VolumeHistoryBytes),

@@ -22,7 +22,7 @@ public sealed record Handover(string Folder, ulong QuotaBytes, RemedyAction? Can
     /// <summary>Returns the order that is emptying or shrinking a folder; null if there is none.</summary>
     public static Handover? From(DonationInfo donation)
     {
-        var cancel = DonationActions.Cancel((long)donation.QuotaBytes, (long)donation.UsedBytes, donation.Path);
+        var cancel = DonationActions.Cancel(donation);
         var isOverQuota = donation.UsedBytes > donation.QuotaBytes + donation.TrashBytes;
         return donation.GetState() switch
         {

@@ -66,4 +66,25 @@ public sealed class HandoverPageTests
             return await page!.PressAsync(label);
         }
     }
+
+    [Fact]
+    public async Task CancelledShrink_RestoresTheEarlierSize_AlsoAfterARestart()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
+        await swarm.DonateAsync(1, "200MB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, 4 * ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
+        // Nobody can take the copy now.
+        await swarm[0].KillAsync();
+        await swarm.DonateAsync(1, "3MB");
+        await swarm.DonateAsync(1, "2MB");
+        await swarm[1].KillAsync();
+        await swarm[1].RestartAsync();
+        using var owner = await WebUser.SignInAsOwnerAsync(swarm[1].State);
+
+        (await (await owner.OpenAsync()).PressAsync("keep donating")).Succeeded();
+
+        var donation = (await swarm[1].AskAsync("donations")).GetProperty("donations")[0];
+        Assert.Equal(200_000_000, donation.GetProperty("quota_bytes").GetInt64());
+    }
 }

@@ -97,6 +97,12 @@ public sealed class DonationStore(Database database, LocalModelFolderStore model
 
     internal void SaveOrderedBytes(Guid id, long bytes) => database.SetMeta(GetOrderedBytesKey(id), bytes);
 
+    /// <summary>Returns a folder's quota, in bytes, before the owner lowered it; 0 if the owner has not.</summary>
+    public long GetPreviousQuota(Guid id) => database.GetMeta(MetaKey.PreviousQuota.For(id)) ?? 0;
+
+    internal void SavePreviousQuota(Guid id, long? bytes) =>
+        database.Write(session => session.SetMeta(MetaKey.PreviousQuota.For(id), bytes));
+
     internal bool HasModels(Guid id) => database.Read(session => ListModels(session, id).Count > 0);
 
     /// <summary>Deletes a donated folder's rows and those of its models, including pending deletions.</summary>
@@ -105,6 +111,7 @@ public sealed class DonationStore(Database database, LocalModelFolderStore model
         foreach (var key in ListModels(session, id)) models.Remove(session, key);
         session.SetMeta(GetMinGenerationKey(id), null);
         session.SetMeta(GetOrderedBytesKey(id), null);
+        session.SetMeta(MetaKey.PreviousQuota.For(id), null);
         session.SetMeta(ScrubStateStore.GetRereadKey(id), null);
         return session.Execute("DELETE FROM donation WHERE id = $id", ("$id", SqliteColumnCodec.ToBlob(id)));
     });

@@ -94,6 +94,7 @@ internal sealed class MetaKey
     public static readonly MetaKey MinGeneration = Prefix("min-generation:", Kept.No);
     public static readonly MetaKey UnfreedBytes = Prefix("unfreed_bytes:", Kept.No);
     public static readonly MetaKey UnfreedSinceFree = Prefix("unfreed_since_free:", Kept.No);
+    public static readonly MetaKey PreviousQuota = Prefix("previous_quota:", Kept.No);
     public static readonly MetaKey VolumeRestarts = Key("volume-restarts", Kept.No);
     public static readonly MetaKey Events = Prefix("history:", Kept.No);
     public static readonly MetaKey EventStates = Prefix("history-state:", Kept.No);

@@ -13,12 +13,19 @@ public static class DonationActions
     public static RemedyAction CancelDrain { get; } = new(RemedyActionKind.CancelHandover, "drain cancel", CancelLabel);
 
     /// <summary>Cancels the handover of one folder.</summary>
-    public static RemedyAction Cancel(long quotaBytes, long usedBytes, string path) =>
-        Create(RemedyActionKind.CancelHandover, FormatSize(GetKeptQuota(quotaBytes, usedBytes)), path, CancelLabel);
+    public static RemedyAction Cancel(V1.DonationInfo donation) =>
+        Create(RemedyActionKind.CancelHandover, FormatSize(GetKeptQuota(donation)), donation.Path, CancelLabel);
 
-    /// <summary>Returns a quota with which a folder keeps its contents, and has room for their metadata.</summary>
-    public static long GetKeptQuota(long quotaBytes, long usedBytes) =>
-        usedBytes <= quotaBytes ? quotaBytes : (usedBytes / Megabyte + 2) * Megabyte;
+    /// <summary>
+    /// Returns the quota, in bytes, that cancels a folder's handover: the one from before it began, or more if the
+    /// contents and their metadata need more.
+    /// </summary>
+    public static long GetKeptQuota(V1.DonationInfo donation)
+    {
+        var (quota, used) = ((long)donation.QuotaBytes, (long)donation.UsedBytes);
+        if (used > quota) quota = (long)donation.PreviousQuotaBytes;
+        return used <= quota ? quota : (used / Megabyte + 2) * Megabyte;
+    }
 
     /// <summary>Takes over a folder; the owner must choose the size if the quota is 0.</summary>
     public static RemedyAction TakeOver(long quotaBytes, string path)

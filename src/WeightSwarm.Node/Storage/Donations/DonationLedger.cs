@@ -509,6 +509,9 @@ public sealed class DonationLedger
                 DonateOutcome.Unavailable, $"the donated folder {known.Path} is unavailable: {fault}");
         if (_validator.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection)
             return rejection;
+        var isShrinking = _space.ComputeStatus(known).UsedBytes > known.QuotaBytes;
+        var previous = Math.Max(known.QuotaBytes, isShrinking ? _store.GetPreviousQuota(known.Id) : 0);
+        _store.SavePreviousQuota(known.Id, previous > quota ? previous : null);
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
         Save(donation);
         _space.TrimHistory(donation);

@@ -41,7 +41,7 @@ internal sealed class HandoverActions(
             var donation = GetDonation(subject);
             // An old page must not put a disk that has since failed back into use.
             if (Handover.From(donation)?.Cancel is null) throw CreateEndedError();
-            var quota = DonationActions.GetKeptQuota((long)donation.QuotaBytes, (long)donation.UsedBytes);
+            var quota = DonationActions.GetKeptQuota(donation);
             await donations.DonateAsync(new DonateRequest { Path = subject, Bytes = (ulong)quota }, cancellation);
         }
         return DashboardActionResult.Overview;
