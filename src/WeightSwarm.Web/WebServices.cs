@@ -62,6 +62,7 @@ public static class WebServices
         .Add<HistoryPage>()
         .Add<DonatableFolderFinder>()
         .Add<DonatePage>()
+        .Add<FormerCopyActions>()
         .Add<HandoverActions>()
         .Add<LimitsPage>()
         .Add<SettingsPage>()

@@ -35,6 +35,7 @@ public sealed class LeaveNetworkHandler(
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var lastCopies = snapshot.View?.FindLastCopies(snapshot.Held) ?? [];
         var withdrawals = await swarm.QueryNetworkAsync(core => core.ListWithdrawals(), cancellation);
+        var (donations, isDraining) = (ListDonationsWithModels(), store.Values.Drain.Get() is not null);
         return new LeavePreview
         {
             NetworkId = snapshot.Network.Show(swarm.IsPrivate),
@@ -44,7 +45,8 @@ public sealed class LeaveNetworkHandler(
             Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
             CaughtUp = snapshot.HasReconciled || (network.IsFounder && !KnowsOthers(snapshot)),
             Inherited = { DescribeInherited(snapshot, withdrawals) },
-            Donations = { ListDonationsWithCopies(snapshot) },
+            Donations = { donations.Select(one => one.Path) },
+            HandingOver = { donations.Where(one => isDraining || one.Returning).Select(one => one.Path) },
             Private = swarm.IsPrivate,
             Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),
         };
@@ -69,11 +71,10 @@ public sealed class LeaveNetworkHandler(
                 "`weightswarm network unblock NODE`";
     }
 
-    private IEnumerable<string> ListDonationsWithCopies(SwarmSnapshot snapshot)
+    private List<Donation> ListDonationsWithModels()
     {
-        var used = store.Models.List().Where(folder => snapshot.View?.Find(folder.Key.Model) is not null)
-            .Select(folder => folder.Donation).ToHashSet();
-        return store.Donations.List().Where(donation => used.Contains(donation.Id)).Select(donation => donation.Path);
+        var used = store.Models.List().Select(folder => folder.Donation).ToHashSet();
+        return [.. store.Donations.List().Where(donation => used.Contains(donation.Id))];
     }
 
     private static bool KnowsOthers(SwarmSnapshot snapshot) => snapshot.Nodes.Keys.Any(node => node != snapshot.Self);
@@ -104,7 +105,7 @@ public sealed class LeaveNetworkHandler(
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
             yield return $"This node will stop downloading {SentenceFormatter.JoinFirst(fetching)}; repeating the " +
                 "'add' command resumes the download.";
-        if (store.Values.Drain.Get() is not null)
+        if (store.Values.Drain.Get() is not null && store.Models.List().Any(m => !m.InPlace && !m.Verified.IsEmpty))
             yield return "This node will stop moving its copies to other nodes, and keep the remaining data.";
     }
 }

@@ -21,7 +21,7 @@ public sealed class FormerCopyService(
     /// </summary>
     /// <param name="path">The donated folder; empty for the default one.</param>
     /// <param name="cancellation">Cancels the listing.</param>
-    internal async Task<List<FormerCopy>> ListAsync(string path, CancellationToken cancellation)
+    public async Task<List<FormerCopy>> ListAsync(string path, CancellationToken cancellation)
     {
         var former = store.Membership.ListFormerModels();
         if (former.Count == 0 || ledger.Find(path) is not { } donation) return [];

@@ -41,6 +41,8 @@ public sealed class UnshareHandler(
         reply.Commits.Add(target.Commits);
         if (request.Preview) return reply;
         if (UnshareConsent.FindObjection(reply, request.Consent) is { } objection) throw objection;
+        var isFormer = reply.GetState() == ModelState.Local && reply.Folders.Count == 0
+            && store.Membership.ListFormerModels().Contains(entry.ModelId);
         // The rule comes first, so that the planner does not fetch the model again.
         reply.Rule = (uint)AddRule(entry, reply.GetState() == ModelState.Active);
         reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
@@ -48,6 +50,12 @@ public sealed class UnshareHandler(
         await replicas.UnshareAsync(entry.ModelId, reply.Deletes);
         if (reply.Deletes)
             reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
+        // Clearing up after leaving a network must not keep the node from fetching the model when it rejoins.
+        if (isFormer && reply is { Deletes: true, PendingFolders.Count: 0, RuleCoversName: false })
+        {
+            store.Unshared.Remove(entry.ModelId);
+            reply.Rule = 0;
+        }
         return reply;
     }
 

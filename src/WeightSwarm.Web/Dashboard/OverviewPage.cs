@@ -66,7 +66,7 @@ internal sealed class OverviewPage(
             {(node.Network is null ? Html.None : QuickControlsSection.Render(node, controls))}
             {OverviewHeadlineSection.Render(node, controls, now)}
             {GettingStartedSection.Render(node, data.IsDonationUndecided, hasModel, controls)}
-            {(node.Network is null ? Html.None : Html.Of($"""
+            {(node.Network is null ? DonatedSpaceSection.RenderWithoutNetwork(node.Donations, controls) : Html.Of($"""
                 <div class="columns">
                 {RenderModels(data, controls)}
                 {NetworkStatusSection.Render(node, data.Members, controls)}

@@ -49,9 +49,23 @@ internal static class NetworkLeaveCommand
         var reply = await daemon.Client.LeaveNetworkAsync(new LeaveNetworkRequest(), daemon.Streaming());
         NetworkCommand.Print(session, reply, left);
         foreach (var folder in left.Donations)
-            session.PrintHint(
-                $"To erase its copies and stop donating: weightswarm donate 0 {ShellQuoting.Quote(folder)}");
+        {
+            // Leaving has cut its handover short, and the owner still wants the space.
+            var shouldAsk = left.HandingOver.Contains(folder) && session.CanAsk && !yes;
+            if (!shouldAsk || !await TryEraseAsync(daemon, session, folder))
+                session.PrintHint(
+                    $"To erase its copies and stop donating: weightswarm donate 0 {ShellQuoting.Quote(folder)}");
+        }
         return ExitCode.Ok;
+    }
+
+    private static async Task<bool> TryEraseAsync(DaemonConnection daemon, CliSession session, string folder)
+    {
+        var request = new DonateRequest { Path = folder, Erase = { await FormerCopyPrompt.AskAsync(session, folder) } };
+        if (request.Erase.Count == 0) return false;
+        var reply = await daemon.Client.DonateAsync(request, daemon.Streaming());
+        foreach (var note in reply.Notes) session.PrintMessage($"{note}.");
+        return true;
     }
 
     private static IEnumerable<string> Describe(LeavePreview preview, int maxListed)

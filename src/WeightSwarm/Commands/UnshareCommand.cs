@@ -125,6 +125,7 @@ internal static class UnshareCommand
         var knowsCopies = reply is { HasOtherCopies: true } and ({ OtherCopies: 0 } or { LastCommits.Count: 0 });
         if (reply is { Deletes: false, InDonation: true })
             text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, knowsCopies ? reply.OtherCopies : null).Text);
+        if (reply.Rule == 0) return;
         text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To remove " +
             $"that rule: weightswarm accept {reply.Rule}");
     }

@@ -27,6 +27,7 @@ internal static class NodeDrainReport
             : reply.SlicesLeft == 0 ? "Drained: this node no longer stores any data for the network."
             : $"Draining: {Plural.Format(reply.SlicesLeft, "part")} ({ByteSize.FormatCompact(reply.BytesLeft)}) left " +
                 "to hand over.");
+        if (reply is { Draining: true, SlicesLeft: 0 }) text.Line("To quit the network: weightswarm network leave");
         if (reply.SlicesBack > 0)
             text.Line($"Recovered {Plural.Format(reply.SlicesBack, "part")} from the trash; the network counts these " +
                 "copies again.");

@@ -87,4 +87,40 @@ public sealed class HandoverPageTests
         var donation = (await swarm[1].AskAsync("donations")).GetProperty("donations")[0];
         Assert.Equal(200_000_000, donation.GetProperty("quota_bytes").GetInt64());
     }
+
+    [Theory]
+    [InlineData("the page after leaving")]
+    [InlineData("the overview")]
+    [InlineData("unshare")]
+    public async Task CopiesErasedAfterLeaving_FreeTheDisk_AndAreFetchedAgainAfterRejoining(string way)
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
+        await swarm.DonateAsync(1, "100MB");
+        string[] models = [Model, "org/other"];
+        foreach (var (seed, name) in models.Index())
+        {
+            await swarm.AddAsync(0, ModelFolder.Create(swarm.At($"{seed}"), seed, shards: 1, ModelFolder.MiB), name);
+            await swarm.WaitForCopiesAsync(swarm[1], name, 2);
+        }
+        using var owner = await WebUser.SignInAsOwnerAsync(swarm[1].State);
+        var left = await (await (await owner.OpenAsync("/network")).PressAsync("Leave the network")).ConfirmAsync();
+
+        if (way == "unshare")
+            await swarm[1].AskAsync(["unshare", .. models, "--now", "--yes"]);
+        else
+        {
+            var question = await (way == "the overview" ? await owner.OpenAsync() : left).PressAsync("Stop donating");
+            Assert.Contains("stores 2 models", question.Text, StringComparison.Ordinal);
+            Assert.Contains("Erased 2 models", (await question.ConfirmAsync()).Text, StringComparison.Ordinal);
+            Assert.Contains("Nothing was erased", (await question.ConfirmAsync()).Text, StringComparison.Ordinal);
+            await swarm.UntilAsync(
+                async () => (await swarm[1].AskAsync("donations")).GetProperty("donations").GetArrayLength() == 0,
+                "the donation to end");
+        }
+
+        Assert.Empty(Directory.GetFiles(swarm.GetDonation(1), "*.bin", SearchOption.AllDirectories));
+        await swarm[1].AskAsync("network", "join", await swarm.InviteAsync());
+        await swarm.DonateAsync(1, "100MB");
+        foreach (var name in models) await swarm.WaitUntilHeldAsync(swarm[1], name);
+    }
 }

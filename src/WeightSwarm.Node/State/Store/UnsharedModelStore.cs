@@ -38,5 +38,5 @@ public sealed class UnsharedModelStore(Database database)
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
     /// <summary>Resumes sharing a model. Does nothing if it is already shared.</summary>
-    internal void Remove(Hash256 model) => database.SetMeta(MetaKey.Unshared.For(model), null);
+    public void Remove(Hash256 model) => database.SetMeta(MetaKey.Unshared.For(model), null);
 }

@@ -17,7 +17,7 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 /// <summary>Serves /donate, and handles the forms that donate disk space or take it back.</summary>
 internal sealed class DonatePage(
     DonatedSpaceHandler donations, DonationLedger ledger, DonatableFolderFinder folders, HandoverDiagnostics handovers,
-    DiagnosticCollector diagnostics, SwarmHandle swarm) : IHttpRouteProvider
+    DiagnosticCollector diagnostics, SwarmHandle swarm, FormerCopyActions formerCopies) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
@@ -107,7 +107,8 @@ internal sealed class DonatePage(
         var path = form.GetExact(RemedyMarkup.SubjectField);
         if (path.Length == 0) return DashboardActionResult.Redirect("/donate");
         return IsAway(path) ? await ReviewForgetAsync(path, cancellation)
-            : DashboardActionResult.Show(DonationReviewPage.RenderStop(path));
+            : await formerCopies.ReviewAsync([path], cancellation)
+                ?? DashboardActionResult.Show(DonationReviewPage.RenderStop(path));
     }
 
     private async Task<DashboardActionResult> ReviewForgetAsync(string path, CancellationToken cancellation)
@@ -125,13 +126,14 @@ internal sealed class DonatePage(
         model.Holders.Where(holder => holder.Node == self).SelectMany(holder => holder.Unavailable.Slices)
             .Any(slice => !model.Holders.Any(holder => holder.Node != self && holder.Verified.Contains(slice)));
 
-    private Task<DashboardActionResult> TakeBackAsync(FormValues form, CancellationToken cancellation)
+    private async Task<DashboardActionResult> TakeBackAsync(FormValues form, CancellationToken cancellation)
     {
         var path = form.GetExact("path");
-        // The same request forgets a missing disk, which the owner has not been asked about.
-        return IsAway(path) && !form.IsFromLocalScript
-            ? ReviewForgetAsync(path, cancellation)
-            : ChangeAsync(form, new DonateRequest { Path = path }, cancellation);
+        // The owner has not been asked about forgetting a missing disk, or about copies that nobody can take.
+        var question = form.IsFromLocalScript ? null
+            : IsAway(path) ? await ReviewForgetAsync(path, cancellation)
+            : await formerCopies.ReviewAsync([path], cancellation);
+        return question ?? await ChangeAsync(form, new DonateRequest { Path = path }, cancellation);
     }
 
     private Task<DashboardActionResult> ForgetAsync(FormValues form, CancellationToken cancellation)

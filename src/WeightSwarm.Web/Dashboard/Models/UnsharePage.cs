@@ -58,13 +58,17 @@ internal static class UnsharePage
         <div class="stack">{Html.Each(replies, reply => Html.Of($"""
             <div class="card"><h2><bdi>{reply.Name}</bdi></h2>
             {RenderEffects(reply)}
-            <p>This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again.</p>
-            {DashboardActionControls.Owner.Form(
-                "allow", "Allow it again", "", DashboardActionControls.Hidden("model", reply.InfoHashV2))}</div>
+            {(reply.Rule == 0 ? Html.None : RenderRule(reply))}</div>
             """))}
         {withdrawal}
         <p><a href="/models">Back to the catalogue</a></p></div>
         """));
+
+    private static Html RenderRule(UnshareReply reply) => Html.Of($"""
+        <p>This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again.</p>
+        {DashboardActionControls.Owner.Form(
+            "allow", "Allow it again", "", DashboardActionControls.Hidden("model", reply.InfoHashV2))}
+        """);
 
     private static Html RenderEffects(UnshareReply reply) => Html.Each(
         UnshareMessages.DescribeEffects(reply, suggestWithdrawal: false),

@@ -27,8 +27,13 @@ internal static class NetworkChangePages
 
     public static DashboardPage RenderLeft(LeavePreview left) => RenderResult($"You have left {GetName(left)}", Html.Of(
         $"""
-        <p>All files are still on this node. The overview lists its models, and lets you remove them.</p>
+        <p>This node has kept its models. The overview lists them.</p>
         {RenderWayBack(left)}
+        {(left.Donations.Count == 0 ? Html.None : Html.Card("disk", "Get your disk space back", "", $"""
+            <p>You first see what would be erased.</p>
+            {DashboardActionControls.Owner.Form(
+                "review-erase", "Stop donating…", command: "", ConfirmationPage.RenderSubjects(left.Donations))}
+            """))}
         """));
 
     public static DashboardPage RenderJoined(NetworkReply reply, LeavePreview? left, FormValues form) => RenderResult(

@@ -13,12 +13,20 @@ internal static class DonatedSpaceSection
 {
     public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
         Html.Card("disk", "Your disk", "disks", $"""
-        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, controls)) : Html.Of($"""
+        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, hasNetwork: true, controls))
+            : Html.Of($"""
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
             """))}
         {controls.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space",
             "weightswarm donate SIZE FOLDER")}
+        """);
+
+    public static Html RenderWithoutNetwork(
+        IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
+        donations.Count == 0 ? Html.None : Html.Of($"""
+        <div class="cards" id="controls">{Html.Card("disk", "Your disk", "disks",
+            $"{Html.Each(donations, donation => Render(donation, hasNetwork: false, controls))}")}</div>
         """);
 
     public static Html RenderBar(ulong usedBytes, ulong quotaBytes) => Html.Of($"""
@@ -27,10 +35,11 @@ internal static class DonatedSpaceSection
             rx="5"/></svg>
         """);
 
-    private static Html Render(DonationInfo donation, DashboardActionControls controls)
+    private static Html Render(DonationInfo donation, bool hasNetwork, DashboardActionControls controls)
     {
         var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
         var isMissing = donation.GetState() == DonationState.Away;
+        var isReturning = donation.GetState() == DonationState.Returning;
         var usage = isMissing ? "unavailable" : $"{ByteSize.Format(used)} used";
         return Html.Of($"""
             <div class="disk" data-key="{donation.Path}">
@@ -38,33 +47,41 @@ internal static class DonatedSpaceSection
             {(isMissing ? Html.None : RenderBar(used, quota))}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
-            {RenderHandover(donation, controls)}
-            {(donation.GetState() == DonationState.Returning ? Html.None : RenderActions(donation, controls))}
+            {RenderHandover(donation, hasNetwork, controls)}
+            {(isReturning ? Html.None : RenderChange(donation, controls))}
+            {(isReturning && hasNetwork ? Html.None : RenderStop(donation, hasNetwork, controls))}
             </div>
             """);
     }
 
-    private static Html RenderHandover(DonationInfo donation, DashboardActionControls controls)
+    private static Html RenderHandover(DonationInfo donation, bool hasNetwork, DashboardActionControls controls)
     {
         if (Handover.From(donation)?.Cancel is not { } cancel) return Html.None;
         var subject = DashboardActionControls.Hidden(RemedyMarkup.SubjectField, donation.Path);
-        var canForce = controls.IsOwner && donation.SlicesHeld > 0;
+        var canForce = hasNetwork && controls.IsOwner && donation.SlicesHeld > 0;
         return Html.Of($"""
             {controls.Form("cancel-handover", cancel.Label, cancel.Command, subject)}
             {(canForce ? controls.Form("review-handover", RiskyRemedy.ForceLabel, command: "", subject) : Html.None)}
             """);
     }
 
-    private static Html RenderActions(DonationInfo donation, DashboardActionControls controls) => Html.Of($"""
+    private static Html RenderChange(DonationInfo donation, DashboardActionControls controls) => Html.Of($"""
         <details><summary>Change</summary>
         {controls.Form("donate", "Change", $"weightswarm donate SIZE {ShellQuoting.Quote(donation.Path)}", Html.Of($"""
             {DashboardActionControls.Hidden("path", donation.Path)}
             {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
             """))}
         </details>
+        """);
+
+    private static Html RenderStop(DonationInfo donation, bool hasNetwork, DashboardActionControls controls) =>
+        Html.Of($"""
         <details><summary>Stop donating</summary>
-        <p>The copies in this folder are handed over to other nodes, and are deleted here once those have been
-        checked. If nobody can take them, they stay, and you choose what to do.</p>
+        <p>{(hasNetwork
+            ? "The copies in this folder are handed over to other nodes, and are deleted here once those have been " +
+                "checked. If nobody can take them, they stay, and you choose what to do."
+            : "If this folder has copies of a network that this node has left, you are asked before they are erased.")}
+        </p>
         {controls.Form("take-back", "Stop donating", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
             DashboardActionControls.Hidden("path", donation.Path))}
         </details>

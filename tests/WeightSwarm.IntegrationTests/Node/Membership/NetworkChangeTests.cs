@@ -157,6 +157,25 @@ public sealed class NetworkChangeTests
         ModelFolder.AssertSame(folders[2], swarm.At("restored"));
     }
 
+    [Fact]
+    public async Task Leave_DuringADrain_OffersToEraseWhatIsLeft()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.DonateAsync(1, "100MB");
+        await AddAsync(swarm, 0, 0);
+        await swarm.WaitForCopiesAsync(swarm[1], "org/m0", 2);
+        // Nobody can take the copy now.
+        await swarm[0].KillAsync();
+        await swarm[1].AskAsync("drain", "--yes");
+
+        var result = await CommandLineUnderTest.RunAsync(
+            ["--state", swarm[1].State, "network", "leave"], answers: "y\ny\n");
+
+        result.Succeeded();
+        Assert.Contains("Erased 1 model", result.Error, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(swarm.GetDonation(1), "*.bin", SearchOption.AllDirectories));
+    }
+
     private static async Task<string> AddAsync(Swarm swarm, int node, int model)
     {
         var folder = ModelFolder.Create(swarm.At($"m{model}"), seed: model, shards: 1, 5000 + model);
