@@ -45,7 +45,8 @@ public static class UnshareMessages
         var isCopiedFirst = waits && reply.Advice.Count == 0;
         if (reply.LastCopy && !isCopiedFirst)
             yield return "No other node has some of its parts, so without this copy it is reported as lost" +
-                (suggestWithdrawal ? $". {RiskyRemedy.Withdraw(reply.InfoHashV2).Text}" : "");
+                (reply.Hosted ? " until a node has downloaded it from its source again"
+                    : suggestWithdrawal ? $". {RiskyRemedy.Withdraw(reply.InfoHashV2).Text}" : "");
         else if (reply.LastCommits.Count > 0 && !waits) yield return DescribeLastCommits(reply);
     }
 

@@ -2,6 +2,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -61,6 +62,7 @@ public sealed class UnsharePreviewer(
             reply.Advice.AddRange(explainer.Explain(leaving, []).Select(advice => advice.Text));
             reply.Scarce.AddRange(explainer.ListScarce(leaving));
         }
+        reply.Hosted = ModelVerdictEvaluator.MayRefetch(model);
         // An offline holder may return, so it is no reason to give the model up.
         reply.LastCopy = localModels.SelectMany(local => local.Verified.Slices).Any(
             slice => !model.Holders.Any(holder => holder.Node != view.Self && holder.Verified.Contains(slice)));

@@ -68,7 +68,7 @@ public sealed class ModelVerdictEvaluator(
         };
 
     /// <summary>Whether nodes can be expected to download a model's lost data from its origin.</summary>
-    internal static bool MayRefetch(ModelView model) => model.Entry.Origin.Length > 0 && model.Origin.MayBeHosted;
+    public static bool MayRefetch(ModelView model) => model.Entry.Origin.Length > 0 && model.Origin.MayBeHosted;
 
     private RemedyList SuggestRecovery(ModelView model, RemedyList forSpace)
     {
