@@ -19,6 +19,9 @@ public sealed class NetworkRoom(
     DownloadSpace space, SwarmHandle swarm, SigningKeySelector keys, OriginRegistry origins, HubClientFactory clients,
     Clock clock)
 {
+    /// <summary>The start of the note that every download from a hub gets.</summary>
+    public const string RoomNote = "the network has room for";
+
     private const int MaxListed = 5;
 
     /// <summary>Returns the size of the largest model of which the network could store one more whole copy.</summary>
@@ -95,7 +98,7 @@ public sealed class NetworkRoom(
     private static List<string> Describe(AdditionForecast forecast, int target, bool isHeldHere)
     {
         var copies = Math.Max(1, forecast.Copies);
-        var room = $"the network has room for {Plural.Format(copies, "copy", "copies")} of it";
+        var room = $"{RoomNote} {Plural.Format(copies, "copy", "copies")} of it";
         if (copies < target) room += $"; the target is {target}";
         List<string> notes = [room];
         List<string> yielding =

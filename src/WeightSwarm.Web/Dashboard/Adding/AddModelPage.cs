@@ -65,7 +65,8 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         var areOnlyFilesNew = form["commit"] == selection.Repository.Commit
             && form["terms"].EndsWith(AddModelPreviewPage.GetConditions(preview), StringComparison.Ordinal);
         // Publishing is permanent, so the owner first sees any notes on the new selection, such as a missing shard.
-        var hasNotesOnFiles = preview.Models[0].Notes.Any(note => note != HistoryRequests.Note);
+        var hasNotesOnFiles = preview.Models[0].Notes.Any(
+            note => note != HistoryRequests.Note && !note.StartsWith(NetworkRoom.RoomNote, StringComparison.Ordinal));
         if (!isAsShown && areOnlyFilesNew && hasNotesOnFiles)
             return DashboardActionResult.Show(AddModelPreviewPage.Render(
                 selection, form, "Nothing was added yet. Check the notes on your selection, then confirm it."));
