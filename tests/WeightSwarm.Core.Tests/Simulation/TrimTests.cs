@@ -63,7 +63,23 @@ public sealed class TrimTests
 
     [Fact]
     public void ConcurrentRescues_LeaveTwoCopies() =>
-        AssertFloorHolds(new TrimSetting { Rescues = true, MaxSurplus = 3 }, trials: 2_000);
+        AssertFloorHolds(new TrimSetting { LeavesTwo = true, MaxSurplus = 3 }, trials: 2_000);
+
+    /// <summary>Three to five holders all leave, and none knows that the others are about to.</summary>
+    [Fact]
+    public void ConcurrentHandovers_LeaveTwoCopies_OnlyWithTheTicketsAndTheWait()
+    {
+        var leaving = new TrimSetting { LeavesTwo = true, DrainPercent = 100, MaxSurplus = 3 };
+        var withoutWait = leaving with
+        {
+            Rule = TrimRule.TicketedByGossipAlone,
+            Timings = TimingProfile.Real with { ReleaseWaitMs = 30_000 },
+        };
+
+        AssertFloorHolds(leaving, trials: 2_000);
+        Assert.True(TrimTally.Run(withoutWait, 300, FirstSeed).BelowFloor > 0);
+        Assert.True(TrimTally.Run(leaving with { Rule = TrimRule.Naive }, 300, FirstSeed).BelowFloor > 0);
+    }
 
     private static void AssertFloorHolds(int drainPercent, int maxSurplus, int trials) =>
         AssertFloorHolds(new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus }, trials);

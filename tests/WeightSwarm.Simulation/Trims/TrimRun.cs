@@ -57,7 +57,8 @@ internal static class TrimRun
         ("ticketed, W = 3 min", new TrimSetting { Timings = WithReleaseWait(180_000) }),
         ("ticketed, W = 30 min", new TrimSetting()),
         ("ticketed, with drains", new TrimSetting { DrainPercent = 30 }),
-        ("ticketed, rescue among 3 to 5", new TrimSetting { Copies = 2, Rescues = true, MaxSurplus = 3 }),
+        ("ticketed, rescue among 3 to 5", new TrimSetting { Copies = 2, LeavesTwo = true, MaxSurplus = 3 }),
+        ("ticketed, 3 to 5 all leave", new TrimSetting { LeavesTwo = true, DrainPercent = 100, MaxSurplus = 3 }),
     ];
 
     /// <summary>Returns 0 on success, 1 if the product's rule fell below its floor, 2 for invalid arguments.</summary>

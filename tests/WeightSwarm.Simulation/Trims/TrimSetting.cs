@@ -23,7 +23,7 @@ internal sealed record TrimSetting
     public TimingProfile Timings { get; init; } = TimingProfile.Real;
     /// <summary>Replica target (N).</summary>
     public int Copies { get; init; } = 5;
-    /// <summary>Maximum number of initial replicas above N + h, or above two in a rescue.</summary>
+    /// <summary>Maximum number of initial replicas above N + h, or above two with <see cref="LeavesTwo"/>.</summary>
     public int MaxSurplus { get; init; } = 8;
     /// <summary>Maximum propagation delay of a record between holders (tau).</summary>
     public long DelayMs { get; init; } = 5 * 60_000;
@@ -37,8 +37,8 @@ internal sealed record TrimSetting
     public int PartitionPercent { get; init; } = 30;
     /// <summary>Percentage of holders that release at their owner's request instead of trimming.</summary>
     public int DrainPercent { get; init; }
-    /// <summary>Whether the holders make room for a model with one copy instead of trimming.</summary>
-    public bool Rescues { get; init; }
+    /// <summary>Whether two proofs are enough: for a drain that nobody can take, and otherwise in a rescue.</summary>
+    public bool LeavesTwo { get; init; }
     /// <summary>Duration of a trial.</summary>
     public long HorizonMs { get; init; } = 30L * 3_600_000;
 }

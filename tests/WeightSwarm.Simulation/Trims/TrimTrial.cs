@@ -35,7 +35,7 @@ internal sealed class TrimTrial
     {
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
-        var count = (setting.Rescues ? SpareCopyFinder.RescueFloor
+        var count = (setting.LeavesTwo ? SpareCopyFinder.RescueFloor
             : setting.Copies + ReleaseProcedure.TrimMargin) + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
@@ -57,8 +57,8 @@ internal sealed class TrimTrial
 
     public TrimOutcome Run()
     {
-        // The floor is N if any holder drains, N + h if all trim, and two in a rescue.
-        var required = _setting.Rescues ? 2 : _setting.Copies +
+        // Unless two are enough, the floor is N if any holder drains, and N + h if all trim.
+        var required = _setting.LeavesTwo ? 2 : _setting.Copies +
             (_holders.All(h => h.Reason == ReleaseReason.Trim) ? ReleaseProcedure.TrimMargin : 0);
         var floor = Math.Min(Intact, required);
         foreach (var holder in _holders.Where(h => h.Alive))
@@ -80,7 +80,7 @@ internal sealed class TrimTrial
             Public = _public[number],
             Rule = new ReleaseProcedure(id, _setting.Timings, _random.Split()),
             Reason = _random.NextBelow(100) < _setting.DrainPercent ? ReleaseReason.Drain
-                : _setting.Rescues ? ReleaseReason.MakeRoom : ReleaseReason.Trim,
+                : _setting.LeavesTwo ? ReleaseReason.MakeRoom : ReleaseReason.Trim,
             Alive = _random.NextBelow(100) >= _setting.DeadPercent,
             Side = (int)_random.NextBelow(2),
             ClockMs = _random.NextBelow(_setting.SkewMs + 1),
@@ -202,7 +202,7 @@ internal sealed class TrimTrial
         var facts = new ReleaseInput
         {
             Target = _setting.Copies,
-            CopiesToLeave = _setting.Rescues ? SpareCopyFinder.RescueFloor : null,
+            CopiesToLeave = _setting.LeavesTwo ? SpareCopyFinder.RescueFloor : null,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),
             Intents = ImmutableCollectionsMarshal.AsImmutableArray(intents.ToArray()),
             MonitorsUnreachable = 2 * reached < _holders.Length - 1,
