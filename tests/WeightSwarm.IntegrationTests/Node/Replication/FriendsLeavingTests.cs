@@ -18,6 +18,7 @@ public sealed class FriendsLeavingTests
             await swarm.AddAsync(0, folder, _models[model]);
             foreach (var node in swarm.Nodes) await swarm.WaitForCopiesAsync(node, _models[model], 4);
         }
+        var whole = await swarm[1].ListAsync("slices_held");
 
         var shrink = await swarm[1].AskAsync("donate", "7MB", swarm.GetDonation(1));
         var drain = await swarm[2].AskAsync("drain");
@@ -29,7 +30,7 @@ public sealed class FriendsLeavingTests
             async () => (await swarm[1].AskAsync("donations")).GetProperty("donations")[0].GetProperty("used_bytes")
                 .GetInt64() <= 7_000_000,
             "the folder to shrink");
-        Assert.Single(await swarm[1].ListAsync("slices_held"), row => row.EndsWith(" 4", StringComparison.Ordinal));
+        Assert.Single(whole.Intersect(await swarm[1].ListAsync("slices_held")));
         await swarm[0].KillAsync();
         for (var model = 0; model < _models.Length; model++)
             await swarm[3].AssertRestoresAsync(_models[model], swarm.At($"model{model}"));
