@@ -38,6 +38,14 @@ public sealed class DepartureTracker(NodeStore store, SwarmHandle swarm)
         var storing = NetworkDiagnostics.ListStoringNodes(view, now);
         if (view.Models.IsEmpty || storing.Count > MaxRemembered) return ([], []);
 
+        // Nothing has failed when a handover ends, as long as two locations remain.
+        var staying = storing.FindAll(node => !IsRetiring(node, view));
+        if (staying.Count < storing.Count && NetworkDiagnostics.CountIndependent(view, staying) >= 2)
+        {
+            var retiring = storing.Except(staying).Select(node => node.Id).ToHashSet();
+            (before, storing) = ([.. before.Where(former => !retiring.Contains(former.Id))], staying);
+        }
+
         List<MemberObstacle> departed = [];
         if (NetworkDiagnostics.CountIndependent(view, storing) < view.Policy.Copies)
         {
@@ -49,6 +57,11 @@ public sealed class DepartureTracker(NodeStore store, SwarmHandle swarm)
         var remembered = storing.Concat(departed.Select(each => each.Node));
         return ([.. remembered.Select(node => new StoringNode(node.Id, node.Name))], departed);
     }
+
+    /// <summary>Whether a node takes no more copies, and is handing all of its own over without a deadline.</summary>
+    private static bool IsRetiring(NodeView node, SwarmView view) => node is { Draining: true } or { DonatedBytes: 0 }
+        && view.Models.SelectMany(model => model.Holders)
+            .All(holder => holder.Node != node.Id || holder.Verified.IsEmpty || holder.Waits);
 
     /// <summary>Returns why a node no longer stores copies; null if the network's rules have excluded it.</summary>
     private static MemberObstacle? Explain(StoringNode former, SwarmView view, Instant now)

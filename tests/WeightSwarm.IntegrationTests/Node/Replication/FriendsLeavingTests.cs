@@ -31,6 +31,8 @@ public sealed class FriendsLeavingTests
                 .GetInt64() <= 7_000_000,
             "the folder to shrink");
         Assert.Single(whole.Intersect(await swarm[1].ListAsync("slices_held")));
+        await swarm.UntilAsync(
+            async () => (await swarm[0].RunAsync("doctor")).ExitCode == 0, "the founder to have no problem");
         await swarm[0].KillAsync();
         for (var model = 0; model < _models.Length; model++)
             await swarm[3].AssertRestoresAsync(_models[model], swarm.At($"model{model}"));

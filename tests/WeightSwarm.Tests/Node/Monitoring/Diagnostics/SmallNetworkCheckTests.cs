@@ -57,6 +57,24 @@ public sealed class SmallNetworkCheckTests
     }
 
     [Theory]
+    [InlineData(false, new[] { 1, 3 }, false)]
+    [InlineData(true, new[] { 1, 3 }, true)]
+    [InlineData(false, new[] { 1 }, true)]
+    public void FinishedHandover_IsNoProblem_IfItHadNoDeadlineAndLeavesTwoLocations(
+        bool hasDeadline, int[] others, bool isProblem)
+    {
+        Check(CreateNetwork([2, .. others]));
+        var view = CreateNetwork(others).Node(2, draining: true).Holding(2, [0], [0]).SeenBy(1);
+        var model = view.Models[0];
+        var holders = model.Holders.Select(holder => holder with { Waits = !holder.Releasing.IsEmpty && !hasDeadline });
+        view = view with { Models = [model with { Holders = [.. holders] }] };
+        _remembered = DepartureTracker.Compare(_remembered, view, SwarmFixture.Now).Remembered;
+
+        Assert.Equal(isProblem, ListProblems(CreateNetwork(others).Node(2, draining: true)).Count > 0);
+        Assert.Equal(isProblem, ListProblems(CreateNetwork(others)).Count > 0);
+    }
+
+    [Theory]
     [InlineData(3)]
     [InlineData(5)]
     public void MissingDisk_IsNamedInTheModelsVerdict_ThoughItsCopyStillCounts(int target)
