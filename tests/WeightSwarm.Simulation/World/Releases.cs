@@ -50,7 +50,7 @@ internal sealed class Releases(SimWorld world)
 
     /// <summary>
     /// Releases a slice and checks I1 and I2: a proven release must leave the replica target met. A handover may leave
-    /// two copies instead, unless another node has ample room.
+    /// two copies instead, unless nodes with ample room could make a further whole copy.
     /// </summary>
     public void Release(SimNode node, CoreOutput.TrashSliceRequest release)
     {
@@ -66,7 +66,7 @@ internal sealed class Releases(SimWorld world)
             ? world.GetEntry(release.Model).Copies : world.Policy.Copies;
         var makesRoom = release.Reason == ReleaseReason.MakeRoom;
         if (makesRoom) target = world.Policy.RescuesSingleCopies ? 2 : Math.Max(3, (target + 1) / 2);
-        else if (release.Reason != ReleaseReason.Trim && !world.Nodes.Any(other => CouldTake(other, node, key)))
+        else if (release.Reason != ReleaseReason.Trim && !CanAddCopy(key.Model, key.Slice, target))
             target = Math.Min(target, 2);
         if (!release.Unproven && left < target - FakeDomains)
             throw new ScenarioFailedException(
@@ -80,10 +80,16 @@ internal sealed class Releases(SimWorld world)
         });
     }
 
-    private bool CouldTake(SimNode other, SimNode releaser, (Hash256 Model, int Slice) key) =>
-        other != releaser && other is { Up: true, IsDraining: false, Disk.IsFull: false, Disk.Mounted: true }
-        && !other.Disk.Has(key.Model, key.Slice)
-        && other.Disk.QuotaBytes >= 2 * world.Entries.Sum(entry => entry.Bytes);
+    /// <summary>Whether a node with ample room lacks the slice, and could complete a copy by taking it.</summary>
+    private bool CanAddCopy(Hash256 model, int slice, int target)
+    {
+        var ampleBytes = 2 * world.Entries.Sum(entry => entry.Bytes);
+        var roomy = world.Nodes.Where(node => node.Disk.QuotaBytes >= ampleBytes
+            && node is { Up: true, IsDraining: false, Disk.IsFull: false, Disk.Mounted: true }).ToList();
+        bool HasTaker(int at) => roomy.Exists(node => !node.Disk.Has(model, at));
+        return HasTaker(slice)
+            && (roomy.Count >= target || Enumerable.Range(0, world.GetEntry(model).Slices).All(HasTaker));
+    }
 
     /// <summary>
     /// A corrupt replica can be released and does not lower the count. One never held cannot be released.
