@@ -43,14 +43,21 @@ public sealed class StrangerTests
                     && (await node.AskAsync("show", Model)).GetProperty("holders").GetArrayLength() == 12,
                 "twelve holders that count as three");
 
+        // Without the founder's copy, the handover must not take the strangers for two locations.
+        await founder.AskAsync("drain");
+        await sites.UntilAsync(
+            async () => (await Swarm.GetHealthAsync(volunteer, Model)).GetProperty("copies")
+                .TryGetProperty("leaving", out _),
+            "the volunteer to know that the founder is draining");
         await volunteer.RunAsync("drain");
         await sites.UntilAsync(
-            async () => (await volunteer.AskAsync("plan")).ToString().Contains("2 of 4 seen", StringComparison.Ordinal),
-            "the release to wait for two more copies");
+            async () => (await volunteer.AskAsync("plan")).ToString().Contains("1 of 2 seen", StringComparison.Ordinal),
+            "the release to wait for a second location");
 
         await founder.AskAsync(["network", "block", .. strangers.Select(node => node.Id)]);
         foreach (var node in honest)
             await sites.UntilAsync(async () => await CountAsync(node, atMost: 3) == 2, "two copies after the block");
+        await founder.AskAsync("drain", "cancel");
         Assert.Equal(1, await Swarm.CountSlicesAsync(volunteer));
 
         foreach (var node in honest.Except([founder, volunteer])) await sites.DonateAsync(node);
