@@ -117,17 +117,16 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "peer_connect_timeout", localOnly ? 3 : 15);
         Add(text, "peer_turnover", 0);
         Add(text, "alert_queue_size", 200_000);
-        AddWebSeeds(text, localOnly);
+        AddWebSeeds(text);
     }
 
     // A web seed is the daemon's own server on loopback. It holds a request open while the origin is slow, and closes
-    // the connection when the request should be retried later.
-    private static void AddWebSeeds(StringBuilder text, bool localOnly)
+    // the connection when the request should be retried. It does the backing off, so the engine need not wait.
+    private static void AddWebSeeds(StringBuilder text)
     {
         Add(text, "urlseed_timeout", 120);
-        Add(text, "urlseed_pipeline_size", 4);
-        Add(text, "urlseed_wait_retry", localOnly ? 1 : 15);
-        Add(text, "max_web_seed_connections", 3);
+        Add(text, "urlseed_wait_retry", 1);
+        Add(text, "max_web_seed_connections", 8);
     }
 
     private static void AddNetwork(StringBuilder text, TorrentEngineOptions options)

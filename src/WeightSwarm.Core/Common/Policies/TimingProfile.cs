@@ -169,7 +169,7 @@ public sealed record TimingProfile(bool IsDrill)
     /// <summary>Interval at which a node looks for withdrawn models to delete.</summary>
     public long WithdrawalPollMs { get; init; } = IsDrill ? 5 * Second : 5 * Minute;
     /// <summary>How long a fetch tries the holders alone before it may use the download origin too.</summary>
-    public long HolderHeadStartMs { get; init; } = IsDrill ? 5 * Second : 15 * Second;
+    public long HolderHeadStartMs { get; init; } = IsDrill ? 5 * Second : 3 * Second / 2;
     /// <summary>Initial backoff for a failing download origin; doubles with each failure.</summary>
     public long OriginRetryMs { get; init; } = IsDrill ? Second / 10 : Second;
     /// <summary>Maximum backoff for a download origin, unless it requests a longer one.</summary>
@@ -253,7 +253,7 @@ public sealed record TimingProfile(bool IsDrill)
     /// </summary>
     public static TimingProfile DrillWithLongTimeouts { get; } = Drill with
     {
-        HolderHeadStartMs = Real.HolderHeadStartMs,
+        HolderHeadStartMs = 15 * Second,
         OriginStallMs = Real.OriginStallMs,
         RestoreTimeoutMs = Minute,
         CommitProofWaitMs = 20 * Second,

@@ -55,7 +55,7 @@ internal sealed class HubRangeFetcher(
             using (await WaitForTurnAsync(cancellation))
             {
                 (received, error) =
-                    await source.CopyAsync(server.JobSlots, files, file, range, timings, WriteAsync, cancellation);
+                    await source.CopyAsync(server.Slots, files, file, range, timings, WriteAsync, cancellation);
                 RecordResult(error);
             }
             range = range with { First = range.First + received };
@@ -116,8 +116,6 @@ internal sealed class HubRangeFetcher(
         }
         var isShared = error.Kind == OriginErrorKind.Busy;
         var health = isShared ? server.Health : _health;
-        // Requests that were sent together fail together, which must not multiply the wait.
-        if (health.GetRemainingBackoffMs(nowMs) > error.RetryAfterMs && health.LastError?.Kind == error.Kind) return;
         if (!isShared) profile = profile with { MaxOriginRetryMs = MaxBackoffFactor * profile.OriginRetryMs };
         health.RecordFailure(error, profile, nowMs, RandomNumberGenerator.GetInt32(1000));
     }

@@ -65,7 +65,7 @@ internal sealed class ModelDownload(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token), SaveRegularlyAsync(ended.Token)];
-        for (var i = 0; i < OriginThrottle.MaxJobRequests; i++) work.Add(FetchAsync(ended.Token));
+        for (var i = 0; i < OriginThrottle.MaxRequests; i++) work.Add(FetchAsync(ended.Token));
 
         // Only the verification ends without an error, after the last file.
         var first = await Task.WhenAny(work);

@@ -10,7 +10,7 @@ namespace WeightSwarm.Import.Downloads.Hub;
 internal sealed class RangeWindow
 {
     // More than there are requests, so that one slow response does not stop the others at once.
-    private const int Buffers = OriginThrottle.MaxJobRequests + 4;
+    private const int Buffers = OriginThrottle.MaxRequests + 4;
 
     private readonly byte[]?[] _buffers = new byte[Buffers][];
     private readonly BufferedRange?[] _latest = new BufferedRange[Buffers];

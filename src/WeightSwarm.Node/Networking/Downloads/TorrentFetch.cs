@@ -30,8 +30,8 @@ public sealed class TorrentFetch : IAsyncDisposable
     private readonly OriginRegistry _origins;
     private readonly OriginRule _originRule = new();
     private readonly WebSeedProxyServer _proxy;
-    private readonly WebSeedAttacher _origin;
-    private readonly ListedWebSeedAttacher? _webSeeds;
+    private readonly WebSeedAttacher _webSeeds;
+    private readonly ListedServers? _listed;
     private readonly SeederRefresher _refresher;
     private readonly HashSet<IPEndPoint> _named = [];
     private long _searchAtMs, _utpAtMs, _nameAllAtMs;
@@ -45,10 +45,10 @@ public sealed class TorrentFetch : IAsyncDisposable
         {
             Address = sources.Audience.AvoidsLocalRanges ? SecretLoopbackAddress.Value : IPAddress.Loopback,
         };
-        _origin = new WebSeedAttacher(_origins, _proxy, Engine);
+        _webSeeds = new WebSeedAttacher(_origins, _proxy, Engine);
         var files = sources.Content is { } content ? new WebSeedFiles(content)
             : sources.ThirdParty is { } torrent ? new WebSeedFiles(torrent) : null;
-        if (files is not null) _webSeeds = new(_origins, _proxy, Engine, files, sources.ListWebSeeds);
+        if (files is not null) _listed = new(_origins, files, sources.ListWebSeeds);
         _refresher = new SeederRefresher(sources.Seeders is { } seeders ? seeders.FindAsync : null);
     }
 
@@ -67,7 +67,7 @@ public sealed class TorrentFetch : IAsyncDisposable
         new(await engines.StartAsync(sources.Audience, sources.Tuning, cancellation), engines.Network, sources, clock);
 
     /// <summary>Continues the reason for a stall with a clause for each listed server that was asked.</summary>
-    public string DescribeSilentWebSeeds() => string.Concat((_webSeeds?.Asked ?? []).Select(asked =>
+    public string DescribeSilentWebSeeds() => string.Concat((_listed?.Asked ?? []).Select(asked =>
         $", and {asked.Server} sent nothing" + (asked.Error is { } e ? $" ({PlainText.Sanitise(e.Detail)})" : "")));
 
     /// <summary>Closes the engine and its web seeds.</summary>
@@ -90,9 +90,9 @@ public sealed class TorrentFetch : IAsyncDisposable
         if (doneBytes is { } done)
         {
             var needsOrigin = _originRule.ShouldAsk(members, done, _clock.Now.MonotonicMs, _origins.Timings);
-            if (_sources.Content is { } content)
-                await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin, cancellation);
-            if (_webSeeds is not null) await _webSeeds.UpdateAsync(key, needsOrigin, cancellation);
+            var origin = needsOrigin && _sources is { UsesOrigin: true, Content: { } content }
+                ? _origins.ListUsable(content) : [];
+            await _webSeeds.UpdateAsync(key, [.. origin, .. _listed?.ListUsable(needsOrigin) ?? []], cancellation);
         }
         await SearchAsync(key, idleMs, cancellation);
     }
@@ -101,8 +101,7 @@ public sealed class TorrentFetch : IAsyncDisposable
     internal void OnRemoved()
     {
         _named.Clear();
-        _origin.Dispose();
-        _webSeeds?.RevokeAll();
+        _webSeeds.Dispose();
     }
 
     private async Task NameSeedersAsync(string key, long idleMs, CancellationToken cancellation)
@@ -139,8 +138,8 @@ public sealed class TorrentFetch : IAsyncDisposable
     private async Task CloseAsync()
     {
         using var slot = Slot;
-        _origin.Dispose();
-        _webSeeds?.Dispose();
+        _webSeeds.Dispose();
+        _listed?.Dispose();
         await _engine.DisposeAsync();
         await _proxy.DisposeAsync();
         if (_sources.Origins is null) _origins.Dispose();

@@ -12,14 +12,11 @@ public sealed record ListedWebSeed(OriginUrl Url, OutboundHttpConnector Router, 
     /// <summary>The most servers that one download asks.</summary>
     internal const int MaxServers = 32;
 
-    // A content delivery network limits each connection's speed. The engine opens no more than this in all.
-    private const int TorrentConnections = 3;
-
     /// <summary>Limits the wait after any failure but corrupt data, even if the server asks for more.</summary>
     public long MaxBackoffMs { get; init; } = long.MaxValue;
 
-    /// <summary>How many requests the download may have open at this server.</summary>
-    internal int Connections { get; private init; } = 1;
+    /// <summary>How many requests may be open at this server. A hub limits each one; a gateway does not.</summary>
+    internal int Connections { get; private init; } = IsOrigin ? OriginThrottle.MaxRequests : 1;
 
     /// <inheritdoc cref="OriginFileUrls.OnlyFile"/>
     internal Uri? OnlyFile { get; private init; }
@@ -35,7 +32,7 @@ public sealed record ListedWebSeed(OriginUrl Url, OutboundHttpConnector Router, 
         var namesFile = torrent.IsSingleFile && !text.EndsWith('/');
         // Only the URL of a file can have a query, since paths are appended to any other.
         if (OriginUrl.Parse(namesFile ? text.Split('?')[0] : text, out _) is not { } url) return null;
-        var seed = new ListedWebSeed(url, router, IsOrigin: false) { Connections = TorrentConnections };
+        var seed = new ListedWebSeed(url, router, IsOrigin: false) { Connections = OriginThrottle.MaxRequests };
         if (!torrent.IsSingleFile)
             return OriginUrl.Parse(url + Uri.EscapeDataString(torrent.Name), out _) is { } folder
                 ? seed with { Url = folder } : null;

@@ -41,10 +41,12 @@ public sealed class OriginCircuitBreaker
     {
         lock (_lock)
         {
+            // Requests that were sent together fail together, which must not multiply the wait.
+            if (_untilMs - nowMs > error.RetryAfterMs && LastError?.Kind == error.Kind) return;
             var wait = Math.Min(ComputeBackoffMs(error, _faults, timings), maxBackoffMs);
             wait += wait * jitterPerMille / 4000;
             _faults++;
-            // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.
+            // Requests run concurrently; a lesser fault must not shorten the backoff.
             if (nowMs + wait < _untilMs) return;
             (_untilMs, LastError) = (nowMs + wait, error);
         }

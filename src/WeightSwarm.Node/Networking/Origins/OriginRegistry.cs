@@ -107,13 +107,13 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
             ?? "available: nodes download from it as well as from each other, but it never counts as a copy";
     }
 
-    /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
-    internal string? IssueToken(ModelContent metadata)
+    /// <summary>Lists a model's download origin with its number of connections; empty unless it is usable.</summary>
+    internal IEnumerable<(ModelOriginState Server, int Connections)> ListUsable(ModelContent metadata)
     {
-        if (metadata.Entry.Origin.Length == 0 || OriginUrl.Parse(metadata.Entry.Origin, out _) is not { } origin)
-            return null;
-        return IssueToken(_models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelOriginState(
-            new WebSeedFiles(metadata), origin, GetServer(origin), _client)));
+        if (!IsUsable(metadata.Entry) || OriginUrl.Parse(metadata.Entry.Origin, out _) is not { } origin) return [];
+        var state = _models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelOriginState(
+            new WebSeedFiles(metadata), origin, GetServer(origin), _client));
+        return [(state, OriginThrottle.MaxRequests)];
     }
 
     /// <summary>Creates the secret token for a web seed URL that leads to the given server.</summary>

@@ -71,7 +71,7 @@ internal sealed class OriginRig : IAsyncDisposable
     public Task WaitUntilAsync(Func<bool> condition, string what) => Eventually.True(
         async () =>
         {
-            await _link.UpdateAsync(Torrent.Key, Content, wanted: true, default);
+            await _link.UpdateAsync(Torrent.Key, Tracker.ListUsable(Content), default);
             return condition();
         },
         _timeout, () => $"no {what}; {Probe.Verified(Torrent.Key).Count} of {Torrent.Pieces} pieces; "
@@ -93,7 +93,7 @@ internal sealed class OriginRig : IAsyncDisposable
     }
 
     /// <summary>Issues a new shim URL like the one an engine receives.</summary>
-    public Uri IssueShimUrl() => _shim.GetUrl(Tracker.IssueToken(Content)!);
+    public Uri IssueShimUrl() => _shim.GetUrl(Tracker.IssueToken(Tracker.ListUsable(Content).Single().Server));
 
     public async ValueTask DisposeAsync()
     {

@@ -47,18 +47,16 @@ internal sealed class OriginFallbackManager(
         replica.Origin ??= new WebSeedAttacher(origins, proxy, host.Engine);
         var snapshot = await swarm.GetSnapshotAsync(stopping);
         var supply = ModelSourceFinder.GetSupply(snapshot, replica.Entry.ModelId, replica.Wanted);
+        // Any call would make the engine load an idle torrent.
+        var status = supply.IsWanted ? await host.Engine.GetStatusAsync(replica.Key, stopping) : null;
         var wanted = !replica.Stopped
-            && replica.OriginRule.ShouldAsk(supply, CountDoneBytes(replica), nowMs, swarm.Timings);
-        await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
+            && replica.OriginRule.ShouldAsk(supply, status?.TotalDownloadedBytes ?? 0, nowMs, swarm.Timings);
+        await replica.Origin.UpdateAsync(replica.Key, wanted ? origins.ListUsable(replica.Content) : [], stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
         var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
         foreach (var slice in replica.Wanted.Where(sourceless.Contains)) replica.CancelFetch(slice);
     }
-
-    private static long CountDoneBytes(LocalReplica replica) =>
-        replica.Held.Union(replica.Flushing).Slices.Sum(replica.Entry.GetSliceBytes)
-        + replica.Wanted.Sum(slice => replica.Entry.GetSliceBytes(slice) * replica.Pieces.GetPercent(slice) / 100);
 
     private static bool HaveSameEntries(ImmutableArray<ModelView> now, ImmutableArray<ModelView> before)
     {

@@ -46,6 +46,15 @@ public sealed class OriginCircuitBreakerTests
     }
 
     [Fact]
+    public void RequestsThatFailTogether_CountOnce()
+    {
+        var health = new OriginCircuitBreaker();
+        for (var request = 0; request < OriginThrottle.MaxRequests; request++)
+            health.RecordFailure(CreateDiagnostic(OriginErrorKind.Failing), _real, Now, 0);
+        Assert.Equal(1_000, health.GetRemainingBackoffMs(Now));
+    }
+
+    [Fact]
     public void RecordSuccess_DuringBackoff_ChangesNothing()
     {
         var health = new OriginCircuitBreaker();
