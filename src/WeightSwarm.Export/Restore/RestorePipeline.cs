@@ -133,11 +133,8 @@ public sealed class RestorePipeline(
         var root = GetRoot(staging);
         var bytes = files.Sum(file => file.Bytes);
         report(new RestoreProgress(RestorePhase.Publishing, bytes, bytes, 0, 0, ""));
-        foreach (var file in damaged)
-        {
-            FileFlusher.FlushFile(Path.Combine(root, file.Path));
-            File.Delete(GetTargetPath(file));
-        }
+        FileFlusher.FlushAll(damaged.ConvertAll(file => Path.Combine(root, file.Path)), folders: []);
+        foreach (var file in damaged) File.Delete(GetTargetPath(file));
         await Task.Run(() => RestoredFileMover.Publish(root, folder, files), CancellationToken.None);
         staging.Delete();
     }

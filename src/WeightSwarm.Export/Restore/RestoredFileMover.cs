@@ -33,12 +33,13 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
         try
         {
             foreach (var file in files) PrepareFile(file);
+            // A name that survives a power failure must have its contents.
+            FileFlusher.FlushAll([.. files.Select(file => Path.Combine(staging, file.Path))], folders: []);
             CreateFolder(target);
             foreach (var folder in _folders) CreateFolder(Path.Combine(target, folder));
             foreach (var file in files) Move(file);
-            foreach (var folder in _moved.Select(move => Path.GetDirectoryName(move.To)!).Append(target).Distinct())
-                FileFlusher.FlushFolder(folder);
-            foreach (var folder in _created) FileFlusher.FlushFolder(Path.GetDirectoryName(folder) ?? "/");
+            var parents = _moved.Select(move => move.To).Concat(_created).Select(path => Path.GetDirectoryName(path)!);
+            FileFlusher.FlushAll(files: [], [.. parents.Append(target).Distinct()]);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -89,7 +90,6 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
 
     private string ResolveDestination(ManifestFile file) => ResolveDestination(Path.Combine(target, file.Path));
 
-    // Flush the data before renaming, so that a name that survives a power failure has its contents.
     private void PrepareFile(ManifestFile file)
     {
         var path = Path.Combine(staging, file.Path);
@@ -99,7 +99,6 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
             File.Create(path).Dispose();
         }
         FileOwner.ShareWithGroup(path);
-        FileFlusher.FlushFile(path);
     }
 
     private void CreateFolder(string folder)

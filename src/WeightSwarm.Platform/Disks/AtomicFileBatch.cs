@@ -9,10 +9,6 @@ namespace WeightSwarm.Platform.Disks;
 /// <remarks>Every method can throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</remarks>
 public sealed class AtomicFileBatch(string folder) : IDisposable
 {
-    // Flushing a volume also waits for everything else that is being written to it, so it must save enough.
-    private const int MinFilesForVolumeFlush = 16;
-    private const long MaxDirtyBytes = 512 << 20;
-
     private readonly Queue<(string Temporary, string Path)> _pending = [];
     private bool? _canDeferFlush;
 
@@ -20,8 +16,7 @@ public sealed class AtomicFileBatch(string folder) : IDisposable
     public void Add(string name, byte[] bytes, UnixFileMode mode)
     {
         var path = Path.Combine(folder, name);
-        // FUSE ignores syncfs(2), and a network share reports a failed write only to the handle that made it.
-        _canDeferFlush ??= MountEntry.Find(folder)?.Type is "ext4" or "xfs" or "btrfs";
+        _canDeferFlush ??= Disk.Access(folder, DiskAccess.Metadata, () => FileFlusher.CanFlushVolume(folder));
         var flush = !_canDeferFlush.Value;
         var temporary = Disk.Access(path, DiskAccess.Write, () => AtomicFile.WriteTemporary(path, bytes, mode, flush));
         _pending.Enqueue((temporary, path));
@@ -31,7 +26,7 @@ public sealed class AtomicFileBatch(string folder) : IDisposable
     public void Commit()
     {
         if (_pending.Count == 0) return;
-        if (_canDeferFlush == true) Disk.Access(folder, DiskAccess.Write, FlushContents);
+        if (_canDeferFlush == true) DiskFiles.FlushAll([.. _pending.Select(file => file.Temporary)], folders: []);
         while (_pending.TryPeek(out var file))
         {
             Disk.Access(file.Path, DiskAccess.Write, () => File.Move(file.Temporary, file.Path, overwrite: true));
@@ -51,18 +46,5 @@ public sealed class AtomicFileBatch(string folder) : IDisposable
         {
             // The error that ended the batch matters more, and temporary files may be deleted at any later time.
         }
-    }
-
-    private void FlushContents()
-    {
-        var files = _pending.Select(file => file.Temporary).ToList();
-        if (files.Count >= MinFilesForVolumeFlush && FileFlusher.ReadDirtyBytes() <= MaxDirtyBytes)
-        {
-            FileFlusher.FlushVolume(folder, files);
-            return;
-        }
-        // The first flush then commits the journal for all of them.
-        foreach (var file in files) FileFlusher.StartWriteBack(file);
-        foreach (var file in files) FileFlusher.FlushFile(file);
     }
 }

@@ -148,6 +148,24 @@ public static class DiskFiles
     /// <inheritdoc cref="FileFlusher.FlushFile"/>
     public static void FlushFile(string path) => Disk.Access(path, DiskAccess.Write, () => FileFlusher.FlushFile(path));
 
+    /// <inheritdoc cref="FileFlusher.FlushAll"/>
+    /// <remarks>The paths must share a <see cref="Disk"/>. The limit is <see cref="Disk.BackgroundSeconds"/>.</remarks>
+    public static void FlushAll(IReadOnlyCollection<string> files, IReadOnlyCollection<string> folders)
+    {
+        if (files.Concat(folders).FirstOrDefault() is not { } first) return;
+        var flush = Disk.ToFunction(() => FileFlusher.FlushAll(files, folders));
+        Disk.Access(first, DiskAccess.Write, flush, Disk.BackgroundSeconds);
+    }
+
+    /// <inheritdoc cref="FileFlusher.TryFlushVolume"/>
+    public static async Task<bool> TryFlushVolumeAsync(IReadOnlyList<string> paths)
+    {
+        var isFlushed = false;
+        await Disk.AccessAsync(
+            paths[0], DiskAccess.Write, Disk.BackgroundSeconds, () => isFlushed = FileFlusher.TryFlushVolume(paths));
+        return isFlushed;
+    }
+
     /// <inheritdoc cref="FileFlusher.StartWriteBack"/>
     public static void StartWriteBack(string path, long bytes = 0) =>
         Disk.Access(path, DiskAccess.Write, () => FileFlusher.StartWriteBack(path, bytes));

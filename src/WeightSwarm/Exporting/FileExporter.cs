@@ -21,30 +21,61 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     private const string Alternatives =
         "use --copy to copy the files, or 'weightswarm env' to let programs load them from this node without a copy";
 
+    // Limits the temporary files that a killed export leaves behind.
+    private const int MaxPendingFiles = 256;
+
     // Settings and tokenizers, which tools rewrite in place.
     private static readonly string[] _textExtensions = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
+
+    private readonly List<(SymlinkSafeFolder Folder, string Temporary, string Name)> _pending = [];
 
     /// <summary>Number of the user's own large files copied instead of linked because they are writable.</summary>
     public int UserFilesCopied { get; private set; }
 
     /// <summary>
-    /// Exports a non-empty file, giving it its final name only after verification. Returns whether it was copied.
+    /// Exports a non-empty file, giving it its final name only when it is verified and durable. A small file may get
+    /// that name as late as <see cref="Commit"/>. Returns whether it was copied.
     /// </summary>
     /// <exception cref="CommandException">It is damaged, cannot be linked, or does not fit.</exception>
     public bool Export(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
     {
+        if (_pending.Count == MaxPendingFiles) Commit();
         using var source = file.Place.Length > 0 ? OpenSource(file.Place) : null;
         var temporary = $".{Guid.NewGuid():N}.tmp";
+        var isDeferred = file.Bytes < SmallBytes && FileFlusher.CanFlushVolume(folder.GetEntryPath("."));
         try
         {
             if (source is null) Join(file, folder, temporary);
-            var isCopy = source is null || Write(file, source, folder, temporary);
-            folder.Rename(temporary, name);
+            var isCopy = source is null || Write(file, source, folder, temporary, flush: !isDeferred);
+            if (isDeferred) _pending.Add((folder, temporary, name));
+            else folder.Rename(temporary, name);
             return isCopy;
+        }
+        catch
+        {
+            Delete(folder, temporary);
+            throw;
+        }
+    }
+
+    /// <summary>Flushes the small files that still lack their final names, and renames them.</summary>
+    /// <exception cref="IOException">A name is taken, or the disk is full or faulty. The rest are deleted.</exception>
+    public void Commit()
+    {
+        try
+        {
+            foreach (var files in _pending.GroupBy(file => file.Folder, file => file.Temporary))
+                files.Key.Run(".", _ =>
+                {
+                    FileFlusher.FlushAll([.. files.Select(files.Key.GetEntryPath)], folders: []);
+                    return true;
+                });
+            foreach (var (folder, temporary, name) in _pending) folder.Rename(temporary, name);
         }
         finally
         {
-            Delete(folder, temporary);
+            foreach (var (folder, temporary, _) in _pending) Delete(folder, temporary);
+            _pending.Clear();
         }
     }
 
@@ -94,7 +125,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         tree.TransferOwnership(folder, name);
     }
 
-    private bool Write(LocatedFileInfo file, SafeFileHandle source, SymlinkSafeFolder folder, string name)
+    private bool Write(LocatedFileInfo file, SafeFileHandle source, SymlinkSafeFolder folder, string name, bool flush)
     {
         // Verify first: the model folder's owner could make root read any file, and the target's owner can read a
         // partial copy.
@@ -108,7 +139,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
             {
                 if (isReflink) verifier.Verify(file, target);
                 else Copy(file, source, target, folder);
-                RandomAccess.FlushToDisk(target);
+                if (flush) RandomAccess.FlushToDisk(target);
                 tree.TransferOwnership(folder, name);
                 return !isReflink;
             }

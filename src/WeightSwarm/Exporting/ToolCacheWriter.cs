@@ -18,12 +18,20 @@ internal sealed class ToolCacheWriter(ExportFolder folder, FileExporter exporter
             .Where(text => ShouldWrite(text, notes)).ToList();
         var files = layout.Files.Where(file => !IsPresent(file)).ToList();
         var copied = 0;
-        foreach (var file in files)
+        try
         {
-            cancellation.ThrowIfCancellationRequested();
-            if (!folder.Exists(file.Path) && ExportFile(file)) copied++;
-            if (file.Link.Length > 0) folder.Link(file.Link, folder.Resolve(file.Path));
+            foreach (var file in files.DistinctBy(file => file.Path))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if (!folder.Exists(file.Path) && ExportFile(file)) copied++;
+            }
         }
+        finally
+        {
+            exporter.Commit();
+        }
+        foreach (var file in files.Where(file => file.Link.Length > 0))
+            folder.Link(file.Link, folder.Resolve(file.Path));
         foreach (var text in texts) folder.WriteText(text.Path, text.Text);
         return new ExportResult(files.Count - copied, copied, layout.Files.Length - files.Count)
         {

@@ -12,7 +12,7 @@ namespace WeightSwarm.Import.Add.Hashing;
 internal sealed class FileHashJournal(ImportHashCache store, ImportHashCacheKey key)
 {
     private const long MaxPendingBytes = 256L << 20;
-    private static readonly TimeSpan _maxDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _maxDelay = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, CachedFileHashes> _saved =
@@ -35,7 +35,7 @@ internal sealed class FileHashJournal(ImportHashCache store, ImportHashCacheKey 
         return stamp == (file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode) ? saved : null;
     }
 
-    /// <summary>Records a finished file. Writes are batched for up to two seconds of work or 256 MiB.</summary>
+    /// <summary>Records a finished file. Writes are batched for up to 30 seconds of work or 256 MiB.</summary>
     public void Record(CachedFileHashes file)
     {
         lock (_lock)

@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Downloads.Hub;
 /// <list type="bullet">
 /// <item>Several fetch the missing ranges in file order, or whole files if the server ignores ranges.</item>
 /// <item>One hashes each file just behind them, while its bytes are still in the page cache.</item>
-/// <item>One saves the progress now and then. Flushing after each range would make a hard disk seek.</item>
+/// <item>One saves the progress now and then. Flushing each range or small file would make a hard disk seek.</item>
 /// </list>
 /// If the model does not fit, the ranges that are not kept reach the hashing through a <see cref="RangeWindow"/>.
 /// </summary>
@@ -59,22 +59,25 @@ internal sealed class ModelDownload(
         for (var file = 0; file < model.Files.Length; file++) StartFile(file, hashFailures: 0);
     }
 
-    /// <summary>Runs until every file is downloaded and verified. However it ends, it saves its progress.</summary>
+    /// <summary>Runs until every file is verified and durable. However it ends, it saves its progress.</summary>
     /// <exception cref="CommandException">The server rejects a file or keeps sending corrupt data.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        List<Task> work = [VerifyFilesAsync(ended.Token), SaveRegularlyAsync(ended.Token)];
+        var regularSaves = SaveRegularlyAsync(ended.Token);
+        List<Task> work = [VerifyFilesAsync(ended.Token), regularSaves];
         for (var i = 0; i < OriginThrottle.MaxRequests; i++) work.Add(FetchAsync(ended.Token));
 
         // Only the verification ends without an error, after the last file.
         var first = await Task.WhenAny(work);
         await ended.CancelAsync();
         await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // If the disk fails now, the next attempt only has more to download.
-        await _written.SaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var lastSave = _written.SaveAsync();
+        await lastSave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
         if (!_rejected.IsEmpty) throw _rejected.MinBy(file => file.Key).Value;
+        // Small files are verified before they are flushed, and no save repeats a flush that has failed.
+        await (regularSaves.IsFaulted ? regularSaves : lastSave);
     }
 
     /// <summary>After <see cref="RunAsync"/>, returns the <see cref="FileProvenance.PartialFiles"/>.</summary>
@@ -144,7 +147,9 @@ internal sealed class ModelDownload(
         if (!transfer.FinishRange()) return;
         // Only one task gets here, after all others have left the file.
         if (transfer.IsRangeIgnored) await CopyAsync(transfer, range: null, cancellation);
-        await _written.SaveAsync(only: transfer.File);
+        // Small files share a later save. A partial file cannot, because a later attempt trusts its recorded hash.
+        if (model.Files[transfer.File].Bytes > RangeBytes || transfer.Unstored is not null)
+            await _written.SaveAsync(only: transfer.File);
         transfer.Completed.TrySetResult();
     }
 
@@ -229,7 +234,7 @@ internal sealed class ModelDownload(
         {
             try
             {
-                if (await VerifyAsync(transfer, cancellation) is { } fault) RestartFile(transfer, fault);
+                if (await VerifyAsync(transfer, cancellation) is { } fault) await RestartFileAsync(transfer, fault);
                 else if (!_partial.Contains(transfer.File)) source.VerifiedFiles++;
             }
             catch (OperationCanceledException) when (_rejected.ContainsKey(transfer.File))
@@ -284,9 +289,11 @@ internal sealed class ModelDownload(
         }
     }
 
-    private void RestartFile(FileTransfer transfer, string fault)
+    private async Task RestartFileAsync(FileTransfer transfer, string fault)
     {
         var (file, hashFailures) = (transfer.File, transfer.HashFailures + 1);
+        // A later save must not log the discarded bytes.
+        await _written.SaveAsync(only: file);
         ScratchFiles.Delete(GetPath(file));
         _written.Forget(file);
         _partial.Remove(file);
@@ -322,7 +329,7 @@ internal sealed class ModelDownload(
         /// <summary>The ranges that pass through memory; null if the whole file is stored.</summary>
         public UnstoredRanges? Unstored { get; init; }
 
-        /// <summary>Succeeds once the file is complete and flushed. Cancelled if the server rejects it.</summary>
+        /// <summary>Succeeds once the file is completely written. Cancelled if the server rejects it.</summary>
         public TaskCompletionSource Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Returns whether that was the last range.</summary>

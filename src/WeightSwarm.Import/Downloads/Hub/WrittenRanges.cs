@@ -86,9 +86,11 @@ internal sealed class WrittenRanges(HubModel model, ModelDownloadFolder folder)
     public async Task SaveAsync(int? only = null)
     {
         using var saving = await _saving.EnterAsync(CancellationToken.None);
-        foreach (var ranges in ListUnsaved(only))
+        var unsaved = ListUnsaved(only);
+        var areFlushed = unsaved.Count > 1 && await TryFlushTogetherAsync([.. unsaved.Select(ranges => ranges.Key)]);
+        foreach (var ranges in unsaved)
         {
-            await FlushAsync(ranges.Key);
+            if (!areFlushed) await FlushAsync(ranges.Key);
             foreach (var (range, bytes) in ranges) Log(ranges.Key, range, bytes);
         }
     }
@@ -100,11 +102,24 @@ internal sealed class WrittenRanges(HubModel model, ModelDownloadFolder folder)
                 .ToLookup(one => one.Key.File, one => (one.Key.Range, Bytes: one.Value));
     }
 
+    private async Task<bool> TryFlushTogetherAsync(List<int> files)
+    {
+        try
+        {
+            return await DiskFiles.TryFlushVolumeAsync(files.ConvertAll(GetPath));
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            files.ForEach(Distrust);
+            throw;
+        }
+    }
+
     private async Task FlushAsync(int file)
     {
         try
         {
-            await using var writer = new DiskFileWriter(folder.Locate(model.Files[file].Path));
+            await using var writer = new DiskFileWriter(GetPath(file));
             await writer.FlushAsync();
         }
         catch (Exception e) when (Disk.IsError(e))
@@ -114,6 +129,8 @@ internal sealed class WrittenRanges(HubModel model, ModelDownloadFolder folder)
             throw;
         }
     }
+
+    private string GetPath(int file) => folder.Locate(model.Files[file].Path);
 
     private void Log(int file, int range, long bytes)
     {

@@ -56,8 +56,8 @@ internal sealed class TorrentDownloader(
         {
             throw new IOException($"the torrent cannot be downloaded to '{folder.Files}': {e.Message}", e);
         }
-        foreach (var file in DiskFiles.ListFiles(folder.Files, "*", SearchOption.AllDirectories))
-            await attempt.Disk.RunAsync(() => DiskFiles.FlushFile(file), Disk.NoLimit);
+        var files = DiskFiles.ListFiles(folder.Files, "*", SearchOption.AllDirectories);
+        await attempt.Disk.RunAsync(() => DiskFiles.FlushAll(files, folders: []), Disk.NoLimit);
         // A torrent is one file, or one folder.
         var root = DiskFiles.ListFolders(folder.Files).FirstOrDefault() ?? folder.Files;
         return new AddModelRequest(root, attempt.Job.Stored.GetOptions())

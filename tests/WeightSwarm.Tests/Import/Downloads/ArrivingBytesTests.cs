@@ -95,6 +95,31 @@ public sealed class ArrivingBytesTests : IDisposable
         Assert.Equal([0, RangeBytes], ListFirstMissingAfterRestart());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task SmallFiles_AreLoggedTogether_UnlessTheirFlushFails(bool fails)
+    {
+        var model = _model with { Files = [.. Enumerable.Range(0, 20).Select(n => new HubFile($"{n}", 1, "", ""))] };
+        var written = new WrittenRanges(model, _folder);
+        foreach (var (index, file) in model.Files.Index())
+        {
+            await File.WriteAllBytesAsync(_folder.Locate(file.Path), [1]);
+            written.Advance(index, 1);
+        }
+        if (fails)
+        {
+            Disk.Of(_root.Root).BeforeAccess = _ => throw new IOException("injected", Errno.NoSpace);
+            await Assert.ThrowsAnyAsync<IOException>(() => written.SaveAsync());
+            Disk.Of(_root.Root).BeforeAccess = null;
+        }
+
+        await written.SaveAsync();
+
+        var log = new DownloadedRangeLog(_folder.Ranges);
+        Assert.All(Enumerable.Range(0, 20), file => Assert.Equal(!fails, log.Contains(file, 0)));
+    }
+
     [Fact]
     public async Task ResponseFromTheStart_WritesOnlyTheMissingBytes()
     {

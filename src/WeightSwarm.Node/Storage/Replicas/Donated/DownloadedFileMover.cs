@@ -28,6 +28,8 @@ internal static class DownloadedFileMover
         else
         {
             foreach (var file in metainfo.Files) SplitFile(file, from, destination, layout, metainfo.PieceLength);
+            var subfolders = DiskFiles.ListFolders(destination, "*", SearchOption.AllDirectories);
+            DiskFiles.FlushAll(files: [], [.. subfolders, destination]);
             ScratchFiles.DeleteFolder(from);
         }
         DiskFiles.FlushFolder(folder);
@@ -48,10 +50,8 @@ internal static class DownloadedFileMover
             DiskFiles.CreateFolder(Path.GetDirectoryName(target)!);
             if (!DiskFiles.TryHardLink(source, target, file.Bytes)) ScratchFiles.Move(source, target);
         }
-        foreach (var each in DiskFiles.ListFolders(folder, "*", SearchOption.AllDirectories))
-            DiskFiles.FlushFolder(each);
-        DiskFiles.FlushFolder(folder);
-        DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
+        var subfolders = DiskFiles.ListFolders(folder, "*", SearchOption.AllDirectories);
+        DiskFiles.FlushAll(files: [], [.. subfolders, folder, Path.GetDirectoryName(folder)!]);
     }
 
     /// <summary>Deletes files that are not part of the model, such as a key file that came with the download.</summary>
@@ -84,10 +84,9 @@ internal static class DownloadedFileMover
                 output.Flush(flushToDisk: true);
                 ScratchFiles.SetLength(input, start);
             }
-            DiskFiles.FlushFolder(target);
+            DiskFiles.FlushAll(files: [], [target, Path.GetDirectoryName(target)!]);
             ScratchFiles.Delete(source);
         }
         else ScratchFiles.Move(source, target);
-        DiskFiles.FlushFolder(Path.GetDirectoryName(target)!);
     }
 }

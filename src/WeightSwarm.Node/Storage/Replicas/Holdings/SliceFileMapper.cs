@@ -15,14 +15,11 @@ internal static class SliceFileMapper
         var root = model.Root;
         var folders = new SortedSet<string>(StringComparer.Ordinal) { Path.GetDirectoryName(root)!, root };
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
-        foreach (var file in model.Files.GetFiles(first, count))
-        {
-            var path = Path.Combine(root, file.Path);
-            DiskFiles.FlushFile(path);
+        var files = model.Files.GetFiles(first, count).Select(file => Path.Combine(root, file.Path)).ToList();
+        foreach (var path in files)
             for (var folder = Path.GetDirectoryName(path)!; folders.Add(folder) && folder.Length > root.Length;)
                 folder = Path.GetDirectoryName(folder)!;
-        }
-        foreach (var folder in folders) DiskFiles.FlushFolder(folder);
+        DiskFiles.FlushAll(files, folders);
     }
 
     /// <summary>Returns the slices that overlap a file; all slices if the file is not one of the model's.</summary>
