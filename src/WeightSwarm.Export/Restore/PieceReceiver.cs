@@ -21,9 +21,12 @@ public sealed class PieceReceiver(
     private readonly Metainfo _metainfo = selection.Content.Metainfo;
     private readonly long _totalBytes = selection.Bytes;
     private readonly StagedPieceWriter _writer = new(selection, staging, report);
-    private readonly ArrivingFileHasher _hasher = new(selection, staging, report);
     private TransferDownload? _download;
     private long _doneBytes, _fetchedBytes;
+    private byte[]? _buffer;
+
+    // The chunk that continues the piece in the buffer.
+    private (uint Piece, uint Offset) _next;
 
     /// <summary>
     /// Receives pieces from the daemon until the restore's staging folder has all that are needed. Returns the number
@@ -39,7 +42,8 @@ public sealed class PieceReceiver(
             await new StoredFileCopier(stored, selection, staging, report).CopyAsync(staged, cancellation);
             _doneBytes = selection.GetBytes(staged);
             var wanted = await RequestMissingAsync(staged, cancellation);
-            if (await _hasher.HashDuringAsync(() => TryReceiveAsync(staged, wanted, cancellation), cancellation))
+            var hasher = new ArrivingFileHasher(selection, staging, report, staged);
+            if (await hasher.HashDuringAsync(() => TryReceiveAsync(staged, wanted, hasher, cancellation), cancellation))
                 return _fetchedBytes;
             throw new IOException("the daemon ended the transfer early; run the same command again to resume");
         }
@@ -52,8 +56,7 @@ public sealed class PieceReceiver(
     private async Task<BitArray> RequestMissingAsync(bool[] staged, CancellationToken cancellation)
     {
         var wanted = new BitArray(_metainfo.Pieces);
-        foreach (var (piece, priority) in selection.GetPriorities().Index())
-            wanted[piece] = priority > 0 && !staged[piece];
+        foreach (var piece in selection.ListMissing(staged)) wanted[piece] = true;
         var bits = new byte[(wanted.Length + 7) / 8];
         wanted.CopyTo(bits, 0);
         await call.RequestStream.WriteAsync(
@@ -61,7 +64,8 @@ public sealed class PieceReceiver(
         return wanted;
     }
 
-    private async Task<bool> TryReceiveAsync(bool[] staged, BitArray wanted, CancellationToken cancellation)
+    private async Task<bool> TryReceiveAsync(
+        bool[] staged, BitArray wanted, ArrivingFileHasher hasher, CancellationToken cancellation)
     {
         var savedAt = time.GetTimestamp();
         while (await call.ResponseStream.MoveNext(cancellation))
@@ -77,9 +81,11 @@ public sealed class PieceReceiver(
                 _download = download;
                 Report("");
             }
-            if (step.Chunk is not { } chunk || !Write(chunk, wanted)) continue;
-            staged[chunk.Piece] = true;
-            _hasher.Advance(staged);
+            if (step.Chunk is not { } chunk || Collect(chunk, wanted) is not { IsEmpty: false } bytes) continue;
+            var file = _writer.Write((int)chunk.Piece, bytes.Span);
+            hasher.Add((int)chunk.Piece, bytes.Span);
+            _doneBytes += bytes.Length;
+            Report(file.Path);
             if (time.GetElapsedTime(savedAt) < _saveInterval) continue;
             Save(staged);
             savedAt = time.GetTimestamp();
@@ -87,18 +93,16 @@ public sealed class PieceReceiver(
         return false;
     }
 
-    /// <summary>Writes a chunk, and returns whether it completes its piece.</summary>
-    private bool Write(TransferChunk chunk, BitArray wanted)
+    /// <summary>Returns the piece that a chunk completes, valid until the next call; otherwise nothing.</summary>
+    private ReadOnlyMemory<byte> Collect(TransferChunk chunk, BitArray wanted)
     {
         var (piece, end) = ((int)chunk.Piece, (long)chunk.Offset + chunk.Data.Length);
-        if (chunk.Piece >= wanted.Length || !wanted[piece] || end > _metainfo.GetPieceBytes(piece))
+        var isInPlace = chunk.Offset == 0 || (chunk.Piece, chunk.Offset) == _next;
+        if (chunk.Piece >= wanted.Length || !wanted[piece] || !isInPlace || end > _metainfo.GetPieceBytes(piece))
             throw new IOException($"the daemon sent data for piece {chunk.Piece} that was not requested");
-        var file = _metainfo.Files[_metainfo.GetFileIndex(piece)];
-        _writer.Write(file, piece, chunk.Offset, chunk.Data.Span);
-        if (end < _metainfo.GetPieceBytes(piece)) return false;
-        _doneBytes += end;
-        Report(file.Path);
-        return true;
+        chunk.Data.CopyTo(_buffer ??= new byte[_metainfo.PieceLength], (int)chunk.Offset);
+        _next = (chunk.Piece, (uint)end);
+        return end < _metainfo.GetPieceBytes(piece) ? default : _buffer.AsMemory(0, (int)end);
     }
 
     private void Report(string file) => report(_download is null

@@ -21,6 +21,9 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
 
     internal long Bytes => Files.Sum(f => f.Bytes);
 
+    private IEnumerable<int> Pieces => Indexes.Select(index => Content.Metainfo.Files[index])
+        .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces));
+
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
     /// <exception cref="CommandException">A pattern matches no file.</exception>
     public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
@@ -45,23 +48,20 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
     }
 
     /// <summary>Returns the bytes of the selected files that are in the flagged pieces.</summary>
-    internal long GetBytes(bool[] pieces) => Indexes.Select(index => Content.Metainfo.Files[index])
-        .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
-        .Where(piece => pieces[piece]).Sum(Content.Metainfo.GetPieceBytes);
+    internal long GetBytes(bool[] pieces) => Pieces.Where(piece => pieces[piece]).Sum(Content.Metainfo.GetPieceBytes);
+
+    /// <summary>Lists the pieces of the selected files that are not flagged, in ascending order.</summary>
+    internal List<int> ListMissing(bool[] pieces) => [.. Pieces.Where(piece => !pieces[piece])];
 
     /// <summary>Describes the download of just these files.</summary>
     public RestoreTorrent ToTorrent() =>
         new(Content.Entry.Model, Content.Metainfo.ToEngineBytes(), GetPriorities()) { Selection = this };
 
     /// <summary>Returns each piece's download priority: 1 if it belongs to a selected file, otherwise 0.</summary>
-    internal byte[] GetPriorities()
+    private byte[] GetPriorities()
     {
         var priorities = new byte[Content.Metainfo.Pieces];
-        foreach (var index in Indexes)
-        {
-            var file = Content.Metainfo.Files[index];
-            priorities.AsSpan(file.FirstPiece, file.Pieces).Fill(1);
-        }
+        foreach (var piece in Pieces) priorities[piece] = 1;
         return priorities;
     }
 }

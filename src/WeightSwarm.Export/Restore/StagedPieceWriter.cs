@@ -24,12 +24,14 @@ internal sealed class StagedPieceWriter(
         return staged;
     }
 
-    /// <summary>Writes bytes at an offset within a piece of a file.</summary>
+    /// <summary>Writes a piece, and returns its file.</summary>
     /// <exception cref="CommandException">The volume is full or faulty.</exception>
-    public void Write(MetainfoFileEntry file, int piece, long offset, ReadOnlySpan<byte> bytes)
+    public MetainfoFileEntry Write(int piece, ReadOnlySpan<byte> bytes)
     {
+        var file = _metainfo.Files[_metainfo.GetFileIndex(piece)];
         using var target = Open(file);
-        Write(file, target, (piece - file.FirstPiece) * _metainfo.PieceLength + offset, bytes);
+        Write(file, target, (piece - file.FirstPiece) * _metainfo.PieceLength, bytes);
+        return file;
     }
 
     /// <summary>Opens or creates a staged file for writing.</summary>
