@@ -11,6 +11,12 @@ internal sealed class BufferedPiece((Hash256 Model, int Piece) key)
     /// <summary>Verifies the piece in this node's replica, and gives null on failure. Null for a download.</summary>
     public Task<VerifiedPiece?>? Local { get; init; }
 
+    /// <summary>
+    /// A pooled array that starts with the bytes that <see cref="Local"/> verifies; null if they are not kept. It does
+    /// not change while the piece has readers.
+    /// </summary>
+    public byte[]? Memory { get; set; }
+
     /// <summary>Writes the piece to <see cref="Path"/>; null if it is read from this node's replica.</summary>
     public PieceDownload? Download { get; init; }
 

@@ -11,7 +11,7 @@ namespace WeightSwarm.Export.Gateway;
 
 /// <summary>
 /// Reads a file for a visitor piece by piece, so that neither memory nor disk needs space for all of it. Every block is
-/// verified again as it is read for sending.
+/// verified after its last read from a disk.
 /// </summary>
 internal sealed class GatewayFileReader(
     ServedModelFile file, ByteRange range, Visitor visitor, GatewayPolicy policy, GatewayPieceBuffer buffer,
@@ -115,6 +115,7 @@ internal sealed class GatewayFileReader(
             else if (buffer.FindReplica(file.Content, _piece) is not null) return null;
         }
         if (source is null) return ReadOnlyMemory<byte>.Empty;
+        if (piece.Memory is { } verified) return verified.AsMemory(_offsetInPiece..(first + count));
 
         _chunk ??= ArrayPool<byte>.Shared.Rent(ChunkBytes);
         var blocks = _chunk.AsMemory(0, count);

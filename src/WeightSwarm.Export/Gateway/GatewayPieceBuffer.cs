@@ -1,3 +1,4 @@
+using System.Buffers;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.Reading;
@@ -13,10 +14,14 @@ namespace WeightSwarm.Export.Gateway;
 /// The pieces that visitors are reading or about to read; visitors of one piece share it. A piece from a holder is a
 /// file in the state folder, never in donated space, and is deleted half a minute after its last use. Thread-safe.
 /// </summary>
+/// <remarks>
+/// A piece of this node's replica is sent from the memory in which it was verified. If a crowd has used that memory
+/// up, only the piece's block hashes are kept, and each block is read and checked again when it is sent.
+/// </remarks>
 public sealed class GatewayPieceBuffer(
     IReadOnlyReplicaTable table, PieceDamageReporter damage, StateFolder state, IVolumeInspector volumes, Clock clock)
 {
-    private const long MaxBytes = 4L << 30, FreeSpaceDivisor = 4;
+    private const long MaxBytes = 4L << 30, MaxMemoryBytes = 64 << 20, FreeSpaceDivisor = 4;
 
     // Each piece keeps 0.2% of its size in memory, as block hashes.
     private const int MaxPieces = 1024;
@@ -28,7 +33,7 @@ public sealed class GatewayPieceBuffer(
     private readonly Dictionary<(Hash256 Model, int Piece), BufferedPiece> _pieces = [];
     // Longest unused first.
     private readonly LinkedList<BufferedPiece> _unused = [];
-    private long _bytes;
+    private long _bytes, _memoryBytes;
 
     private string Folder => Path.Combine(state.FolderPath, "gateway-buffer");
 
@@ -57,7 +62,7 @@ public sealed class GatewayPieceBuffer(
             {
                 if (!TryMakeSpace(bytes, freeBytes, divisor: isReadAhead ? 2 : 1)) return null;
                 _pieces[key] = found = replica is null ? CreateDownload(content, piece)
-                    : new BufferedPiece(key) { Local = Task.Run(() => VerifyAsync(replica, content, piece)) };
+                    : CreateLocal(replica, content, piece);
                 _bytes += bytes;
             }
             found.StopKeeping();
@@ -76,6 +81,7 @@ public sealed class GatewayPieceBuffer(
             var isListed = _pieces.GetValueOrDefault(piece.Key) == piece;
             if (isBad && isListed) _pieces.Remove(piece.Key);
             if (--piece.Readers > 0) return;
+            FreeMemory(piece);
             var isWorthKeeping = !piece.HasFailed && piece is not { Download.HasStarted: false, Retry: null };
             if (isBad || !isListed || !isWorthKeeping)
             {
@@ -98,11 +104,33 @@ public sealed class GatewayPieceBuffer(
         }
     }
 
+    private BufferedPiece CreateLocal(IReadOnlyReplica replica, ModelContent content, int piece)
+    {
+        var bytes = (int)content.Metainfo.GetPieceBytes(piece);
+        var copy = _memoryBytes + bytes <= MaxMemoryBytes ? ArrayPool<byte>.Shared.Rent(bytes) : null;
+        _memoryBytes += copy?.Length ?? 0;
+        return new((content.Entry.ModelId, piece))
+        {
+            Local = Task.Run(() => VerifyAsync(replica, content, piece, copy)),
+            Memory = copy,
+        };
+    }
+
+    private void FreeMemory(BufferedPiece piece)
+    {
+        if (piece.Memory is not { } memory) return;
+        piece.Memory = null;
+        _memoryBytes -= memory.Length;
+        // Any other read may still be running.
+        if (piece.Local is { IsCompletedSuccessfully: true, Result: not null }) ArrayPool<byte>.Shared.Return(memory);
+    }
+
     /// <summary>Verifies a piece in place. Returns null if it is damaged, and has it repaired.</summary>
-    private async Task<VerifiedPiece?> VerifyAsync(IReadOnlyReplica replica, ModelContent content, int piece)
+    private async Task<VerifiedPiece?> VerifyAsync(
+        IReadOnlyReplica replica, ModelContent content, int piece, byte[]? copy)
     {
         var source = replica.GetSource(replica.Entry.GetSliceIndex(piece));
-        var verified = await VerifiedPiece.OpenAsync(source, content.Metainfo, piece);
+        var verified = await VerifiedPiece.OpenAsync(source, content.Metainfo, piece, copy);
         if (verified is null && FindReplica(content, piece) == replica)
             await damage.ReportAsync(replica, piece, CancellationToken.None);
         return verified;

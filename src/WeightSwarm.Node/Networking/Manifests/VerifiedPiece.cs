@@ -20,8 +20,12 @@ public sealed class VerifiedPiece(Disk disk, string path, long start, byte[] lea
 
     internal byte[] Leaves => leaves;
 
-    /// <summary>Hashes a stored piece; null if it is absent, damaged or unreadable, or its disk hangs.</summary>
-    public static Task<VerifiedPiece?> OpenAsync(LocalPieceSource source, Metainfo metainfo, int piece)
+    /// <summary>
+    /// Hashes a stored piece; null if it is absent, damaged or unreadable, or its disk hangs. Leaves its bytes at the
+    /// start of <paramref name="copy"/>, if that is given. After a failure, the read may still be writing there.
+    /// </summary>
+    public static Task<VerifiedPiece?> OpenAsync(
+        LocalPieceSource source, Metainfo metainfo, int piece, byte[]? copy = null)
     {
         var (path, start) = source.Locate(piece);
         return TryRunAsync(source.Disk, () =>
@@ -32,7 +36,8 @@ public sealed class VerifiedPiece(Disk disk, string path, long start, byte[] lea
             var isRead = true;
             for (var offset = 0; offset < bytes && isRead; offset += ChunkBytes)
             {
-                var data = chunk.AsMemory(0, Math.Min(ChunkBytes, bytes - offset));
+                var count = Math.Min(ChunkBytes, bytes - offset);
+                var data = copy is null ? chunk.AsMemory(0, count) : copy.AsMemory(offset, count);
                 isRead = TryRead(path, start + offset, data);
                 MerkleTree.HashLeaves(data.Span, leaves.AsSpan(GetLeafOffset(offset)));
             }

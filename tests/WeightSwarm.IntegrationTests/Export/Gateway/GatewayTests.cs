@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.IntegrationTests.Torrent;
 using static WeightSwarm.IntegrationTests.Export.Gateway.GatewayNetwork;
 
 namespace WeightSwarm.IntegrationTests.Export.Gateway;
@@ -38,6 +39,27 @@ public sealed class GatewayTests
         var status = (await CommandLineUnderTest.RunAsync(["--state", network.Gateway.State, "status"])).Output;
         Assert.Matches("Gateway: .* visitor", status);
         Assert.DoesNotMatch("no donated space|nothing donated", status);
+    }
+
+    [Fact]
+    public async Task HeldFile_IsReadOnce()
+    {
+        const int Bytes = 80 * ModelFolder.MiB + 5;
+        var port = ExternalProgram.FindFreePort();
+        // With the real timers, the scrub reads little meanwhile.
+        await using var network = new GatewayNetwork(
+            await Swarm.StartAsync(
+                nodes: 1, copies: 1, start: new() { Options = ["--gateway-port", $"{port}"] }, timings: "real"),
+            port);
+        await network.Swarm.AddAsync(0, ModelFolder.Create(network.Folder, seed: 1, shards: 2, Bytes), Model);
+        await network.WaitForStatusAsync("/org/m/resolve/main/config.json", HttpStatusCode.OK);
+        var (weights, before) = (network.Read(Shard), network.Holder.GetBytesRead());
+
+        var received = await network.Client.GetByteArrayAsync(Weights);
+
+        Assert.InRange(network.Holder.GetBytesRead() - before, Bytes, Bytes * 9L / 8);
+        Assert.True(weights.AsSpan().SequenceEqual(received));
+        Assert.Equal(weights[1_048_570..2_097_161], await network.GetRangeAsync(Weights, 1_048_570, 2_097_160));
     }
 
     [Fact]
