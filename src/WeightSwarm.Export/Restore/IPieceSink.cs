@@ -2,7 +2,10 @@ using WeightSwarm.Node.Reading;
 
 namespace WeightSwarm.Export.Restore;
 
-/// <summary>Receives the pieces of a restore that the daemon does not write to files. Calls do not overlap.</summary>
+/// <summary>
+/// Receives the pieces of a restore that the daemon does not write to files, and must check each file's SHA-256. Calls
+/// do not overlap.
+/// </summary>
 internal interface IPieceSink
 {
     /// <summary>Whether the pieces must arrive in ascending order.</summary>

@@ -28,8 +28,8 @@ public sealed class RestorePieceFetcher(
         CancellationToken cancellation)
     {
         var isKnown = await IsKnownToNetworkAsync(content, cancellation);
-        await using var read = reader.Open(
-            content, pieces, new ReadOptions(sink.NeedsOrder) { MayFetch = () => isKnown }, cancellation);
+        var options = new ReadOptions(sink.NeedsOrder) { MayFetch = () => isKnown, ReaderVerifiesFiles = true };
+        await using var read = reader.Open(content, pieces, options, cancellation);
         while (!read.IsComplete)
         {
             var next = await read.NextAsync(_statusInterval);

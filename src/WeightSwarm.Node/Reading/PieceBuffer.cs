@@ -90,10 +90,13 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
         lock (_lock) return _isClosed |= _schedule.Windows.Count == 0 && clock.Now.MonotonicMs - _idleSinceMs >= forMs;
     }
 
-    /// <summary>Reads one of the wanted pieces into a buffer; null if none arrives within the wait.</summary>
+    /// <summary>
+    /// Reads one of the wanted pieces into a buffer; null if none arrives within the wait. The engine has verified it,
+    /// and <paramref name="verifyAgain"/> guards against a fault of the state folder's disk.
+    /// </summary>
     /// <exception cref="CommandException">The state folder's disk is full or faulty.</exception>
     public async Task<Piece?> ReadAsync(
-        IReadOnlySet<int> wanted, byte[] into, TimeSpan wait, CancellationToken cancellation)
+        IReadOnlySet<int> wanted, byte[] into, bool verifyAgain, TimeSpan wait, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
         while (true)
@@ -102,11 +105,13 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
             if (found is { } piece)
             {
                 var bytes = into.AsMemory(0, (int)content.Metainfo.GetPieceBytes(piece));
-                if (await Task.Run(() => folder.TryRead(piece, bytes), cancellation)) return new(piece, bytes);
-                // Unless it was dropped meanwhile.
-                if (Find(wanted).Piece == piece)
-                    throw folder.CreateError("a piece failed verification after writing", isNoSpace: false);
-                continue;
+                var isRead = await Task.Run(() => folder.TryRead(piece, bytes, verifyAgain), cancellation);
+                // It may have been dropped meanwhile.
+                lock (_lock)
+                    if (!_schedule.Buffered.Contains(piece))
+                        continue;
+                return isRead ? new(piece, bytes)
+                    : throw folder.CreateError("a piece is damaged or unreadable after writing", isNoSpace: false);
             }
             var left = wait - clock.Time.GetElapsedTime(started);
             if (left <= TimeSpan.Zero) return null;
@@ -152,6 +157,11 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
         lock (_lock) return [.. _schedule.Windows.SelectMany(window => window.Needed.Where(window.IsWanted))];
     }
 
+    private bool HasUnorderedRead()
+    {
+        lock (_lock) return _schedule.Windows.Any(window => !window.IsInOrder);
+    }
+
     private SliceSet GetNeededSlices() => SliceSet.Create(ListNeeded().Select(content.Entry.GetSliceIndex).Distinct());
 
     private async Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation)
@@ -165,6 +175,8 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
             SaveFolder = folder.Path,
             PiecePriorities = plan.Priorities,
             VerifiedPieces = buffered,
+            // The engine would pick at random from a restore's large window. Ordered reads take turns by priority.
+            Sequential = HasUnorderedRead(),
         };
     }
 
@@ -202,6 +214,10 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
             _survey = (
                 folder.Reserve(_schedule.Buffered.Count, ListNeeded()),
                 ModelSourceFinder.GetSlicesWithoutSource(snapshot, model), clock.Now.MonotonicMs + SurveyIntervalMs);
+            var groups = ModelSourceFinder.GroupSlicesBySources(snapshot, model);
+            lock (_lock)
+                foreach (var window in _schedule.Windows)
+                    window.SourceGroups = groups;
         }
         BufferPlan plan;
         lock (_lock) plan = _schedule.Plan(_survey.Capacity, _survey.Sourceless);

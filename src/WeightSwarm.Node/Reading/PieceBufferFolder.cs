@@ -54,8 +54,9 @@ internal sealed class PieceBufferFolder(
         return (int)(bytes / length);
     }
 
-    /// <summary>Reads a piece into a buffer of exactly its size; false if it is absent or damaged.</summary>
-    public bool TryRead(int piece, Memory<byte> bytes) => Files.TryRead(content.Metainfo, piece, bytes);
+    /// <summary>Reads a piece into a buffer of exactly its size; false if it is absent or fails verification.</summary>
+    public bool TryRead(int piece, Memory<byte> bytes, bool verify) =>
+        verify ? Files.TryRead(content.Metainfo, piece, bytes) : Files.TryReadUnverified(piece, bytes);
 
     /// <summary>Frees the space of a piece.</summary>
     public void Drop(int piece)

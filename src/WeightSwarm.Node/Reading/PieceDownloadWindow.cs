@@ -4,8 +4,9 @@ namespace WeightSwarm.Node.Reading;
 
 /// <summary>
 /// Limits one read's download to a sliding window of torrent pieces, so that a small buffer is enough for any model.
-/// The window takes pieces evenly from all model slices. All nodes that store them can therefore send concurrently, and
-/// a slow one cannot occupy the whole window. Not thread-safe.
+/// The window is shared evenly among the groups of slices that have the same sources. All nodes that store them can
+/// therefore send concurrently, and a slow one cannot occupy the whole window. Each group is taken in ascending order,
+/// so that the reader can hash and write its files from start to end. Not thread-safe.
 /// </summary>
 /// <param name="pieces">The pieces that the read still needs.</param>
 /// <param name="piecesPerSlice">As in the model's entry; null to take the pieces strictly in ascending order.</param>
@@ -21,6 +22,9 @@ internal sealed class PieceDownloadWindow(IEnumerable<int> pieces, int? piecesPe
 
     /// <summary>Whether to download a piece that is in the window. The read may expect it from a disk.</summary>
     public Func<int, bool> IsWanted { get; init; } = _ => true;
+
+    /// <summary>A number for each slice, equal for those with the same sources. Slices beyond its end have 0.</summary>
+    public IReadOnlyList<int> SourceGroups { get; set; } = [];
 
     /// <summary>The torrent pieces that are in the window, in ascending order.</summary>
     public IEnumerable<int> Active => _slices.Values.SelectMany(slice => slice.Active);
@@ -58,16 +62,22 @@ internal sealed class PieceDownloadWindow(IEnumerable<int> pieces, int? piecesPe
             largest.Active.Remove(largest.Active.Max);
         }
         if (free < run) return;
-        var candidates = new PriorityQueue<PerSlicePieceQueue, (bool IsSourceless, int Active, int Slice)>(_slices
-            .Where(slice => slice.Value.Waiting.Count > 0)
-            .Select(slice => (slice.Value, (sourceless.Contains(slice.Key), slice.Value.Active.Count, slice.Key))));
-        while (free >= run && candidates.TryDequeue(out var next, out var rank))
+        var candidates = new PriorityQueue<Queue<PerSlicePieceQueue>, (bool IsSourceless, int Active, int Slice)>(
+            from slice in _slices
+            group slice by (IsSourceless: sourceless.Contains(slice.Key), SourceGroups.ElementAtOrDefault(slice.Key))
+            into same
+            select (
+                new Queue<PerSlicePieceQueue>(same.Select(one => one.Value).Where(one => one.Waiting.Count > 0)),
+                (same.Key.IsSourceless, same.Sum(one => one.Value.Active.Count), same.First().Key)));
+        while (free >= run && candidates.TryDequeue(out var slices, out var rank))
         {
+            if (!slices.TryPeek(out var next)) continue;
             var entering = next.Waiting.Take(run).ToList();
             next.Waiting.ExceptWith(entering);
             next.Active.UnionWith(entering);
             free -= entering.Count;
-            if (next.Waiting.Count > 0) candidates.Enqueue(next, rank with { Active = next.Active.Count });
+            if (next.Waiting.Count == 0) slices.Dequeue();
+            candidates.Enqueue(slices, rank with { Active = rank.Active + entering.Count });
         }
     }
 

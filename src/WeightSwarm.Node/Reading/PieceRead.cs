@@ -10,6 +10,9 @@ public sealed record ReadOptions(bool InOrder)
 {
     /// <summary>Returns whether pieces may be downloaded now. It is called often, on any thread.</summary>
     public Func<bool> MayFetch { get; init; } = () => true;
+
+    /// <summary>Whether the reader hashes whole files, so that a downloaded piece needs no second check.</summary>
+    public bool ReaderVerifiesFiles { get; init; }
 }
 
 /// <summary>One read of some of a model's pieces; see <see cref="ModelReader"/>. Calls must not overlap.</summary>
@@ -130,7 +133,7 @@ public sealed class PieceRead : IAsyncDisposable
             return null;
         }
         _bytes ??= GC.AllocateUninitializedArray<byte>((int)_pieces.Max(_content.Metainfo.GetPieceBytes));
-        return await buffer.ReadAsync(_missing, _bytes, wait, _cancellation);
+        return await buffer.ReadAsync(_missing, _bytes, !_options.ReaderVerifiesFiles, wait, _cancellation);
     }
 
     private IAsyncEnumerator<Piece> ReadFromDisks(IReadOnlyList<int> pieces, CancellationToken cancellation) =>

@@ -32,13 +32,17 @@ public sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
     }
 
     /// <summary>Reads a piece into a buffer of exactly its size; false if absent, damaged or unreadable.</summary>
-    public bool TryRead(Metainfo metainfo, int piece, Memory<byte> bytes)
+    public bool TryRead(Metainfo metainfo, int piece, Memory<byte> bytes) =>
+        TryReadUnverified(piece, bytes) && PieceHashCheck.IsIntact(metainfo, piece, bytes.Span);
+
+    /// <summary>Reads a piece into a buffer of exactly its size; false if absent or unreadable.</summary>
+    internal bool TryReadUnverified(int piece, Memory<byte> bytes)
     {
         try
         {
             if (DiskFiles.ReadStamp(Locate(piece).Path) is not { Kind: FileKind.File }) return false;
             Read(piece, offset: 0, bytes);
-            return PieceHashCheck.IsIntact(metainfo, piece, bytes.Span);
+            return true;
         }
         catch (Exception e) when (Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding)
         {

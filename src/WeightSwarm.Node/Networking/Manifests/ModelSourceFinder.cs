@@ -112,6 +112,15 @@ public static class ModelSourceFinder
             .Where(s => own is null || view.GetAvailability(model, own, s) < Fetchable));
     }
 
+    /// <summary>Returns a number for each slice of a model, equal for those that the same nodes can supply.</summary>
+    internal static int[] GroupSlicesBySources(SwarmSnapshot? snapshot, Hash256 model)
+    {
+        if (snapshot?.View is not { } view || view.Find(model) is not { } seen) return [];
+        // A collision only makes two groups take turns.
+        return [.. Enumerable.Range(0, seen.Entry.Slices).Select(slice => view.GetOtherHolders(seen, [slice], Fetchable)
+            .Aggregate(0, (hash, holder) => HashCode.Combine(hash, holder.Node)))];
+    }
+
     /// <summary>
     /// Returns the slices for which <c>health</c> calls a model lost. An offline node's slices are not among them while
     /// they still count. Empty if only other nodes track the model.

@@ -23,9 +23,21 @@ public sealed class PieceDownloadWindowTests
     }
 
     [Fact]
+    public void SlicesWithTheSameSources_AreTakenOneAfterAnother()
+    {
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 12), piecesPerSlice: 3);
+        window.Fill(capacity: 4, run: 1, SliceSet.Empty);
+        Assert.Equal([0, 1, 2, 3], window.Active);
+
+        window.SourceGroups = [7, 7, 5, 5];
+        window.Fill(capacity: 8, run: 1, SliceSet.Empty);
+        Assert.Equal([0, 1, 2, 3, 6, 7, 8, 9], window.Active);
+    }
+
+    [Fact]
     public void SlowSlice_OccupiesOnlyItsShareOfTheWindow()
     {
-        var window = new PieceDownloadWindow(Enumerable.Range(0, 200), piecesPerSlice: 100);
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 200), piecesPerSlice: 100) { SourceGroups = [1, 2] };
         for (var round = 0; round < 10; round++)
         {
             window.Fill(capacity: 8, run: 2, SliceSet.Empty);
@@ -38,7 +50,7 @@ public sealed class PieceDownloadWindowTests
     [Fact]
     public void SliceWithoutASource_IsDeferredToTheEnd()
     {
-        var window = new PieceDownloadWindow(Enumerable.Range(0, 8), piecesPerSlice: 4);
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 8), piecesPerSlice: 4) { SourceGroups = [1, 2] };
         window.Fill(capacity: 4, run: 1, SliceSet.Empty);
         Assert.Equal([0, 1, 4, 5], window.Active);
 
