@@ -191,8 +191,10 @@ internal static class BenchList
             {Folder}
             {Json}
             """, RelayBench.Run),
-        ["restore"] = new("a restore from the node's own disk, compared with cp and `export --copy`; needs root", $"""
-              --bytes SIZE      model size, at most 4G; the folder needs four times as much (2G)
+        ["restore"] = new("the disk work of restores, `export --copy` and `add`, compared with cp; needs root", $"""
+              --bytes SIZE      model size, at most 4G; the folder needs five times as much (2G)
+              --shards N        number of weight files; for small files, try --bytes 8M --shards 2000 (4)
+              --slice SIZE      size of the network's parts, as for `network create` (1GiB)
               --cache SIZE      the part of the target that stays in the page cache (128M)
               --rounds N        rounds per program (5)
             {Folder}
