@@ -66,10 +66,9 @@ internal sealed class DownloadBench(
             Command.GetOutput(DaemonProcess.Executable, ["--state", state, "--json", .. command]);
         try
         {
-            await using var daemon = (await DaemonProcess.StartAsync(founder)).Daemon;
-            await using var other = donates ? null : (await DaemonProcess.StartAsync(donor)).Daemon;
-            // Only a network with these timings fetches from a loopback hub.
-            Ask(founder, "network", "create", "bench", "--copies", "1", "--pace", "drill");
+            await using var daemon = (await DaemonProcess.StartAsync(founder, "--local-origins")).Daemon;
+            await using var other = donates ? null : (await DaemonProcess.StartAsync(donor, "--local-origins")).Daemon;
+            Ask(founder, "network", "create", "bench", "--copies", "1");
             if (!donates) Ask(donor, "network", "join", (string)JsonNode.Parse(Ask(founder, "invite"))!["invite"]!);
             var donation = Directory.CreateDirectory(Path.Combine(work, $"donation-{donates}")).FullName;
             Ask(donor, "donate", $"{bytes * 2 / 1_000_000 + 10}MB", donation);

@@ -35,10 +35,11 @@ internal sealed class DaemonProcess : IAsyncDisposable
         state);
 
     /// <summary>Starts a daemon on loopback and waits until it is ready. Also returns the startup time.</summary>
-    public static async Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(string state)
+    public static async Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(
+        string state, params string[] options)
     {
         var started = Stopwatch.GetTimestamp();
-        var daemon = Launch(state);
+        var daemon = Launch(state, options);
         await daemon.Process.WaitForLineAsync(ReadyLine);
         return (daemon, Stopwatch.GetElapsedTime(started));
     }
