@@ -11,6 +11,7 @@ using WeightSwarm.Benchmarks.Ingest;
 using WeightSwarm.Benchmarks.Lines;
 using WeightSwarm.Benchmarks.Loading;
 using WeightSwarm.Benchmarks.Models;
+using WeightSwarm.Benchmarks.Origin;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Restore;
 using WeightSwarm.Benchmarks.Seeding;
@@ -173,6 +174,27 @@ internal static class BenchList
             {Folder}
             {Json}
             """, ModelsBench.Run),
+        ["newcomer"] = new("from `setup` until a new volunteer holds a network's small models; needs root", $"""
+              --models N        models of 128 KiB, each with a target of five copies (20)
+              --holders N       nodes that hold them already, 1 to 4 (3)
+              --days N          time since the models were added (3)
+              --cut SECONDS     fails if copying takes longer (900)
+            {Folder}
+            {Json}
+            """, NewcomerBench.Run),
+        ["origin"] = new("each way to get a model from a distant hub, compared with aria2; needs root", $"""
+              --only LIST       rows to run (all): restore, copy and endpoint, while one other home holds the model;
+                                and homes, from the start of `add` until five homes hold it
+              --bytes SIZE      model size; the folder needs seven times as much (800M)
+              --shards N        weight files (4)
+              --latency MS      round trip to the hub and its CDN (100)
+              --each N          speed of each connection to them, in MB/s (10)
+              --up N            speed of every home's uplink, in Mbit/s; 0 is unlimited (20)
+              --down N          speed of the five homes' downlinks, in Mbit/s; the other rows have no limit (200)
+              --cut SECONDS     fails if copying takes longer (900)
+            {Folder}
+            {Json}
+            """, OriginBench.Run),
         ["outage"] = new("real daemons with default timers recover after a third of them are killed; needs root", $"""
               --nodes N         number of daemons, 9 to 200 (30)
               --models N        number of models, of 1, 4, 16 and 48 parts in turn (20)

@@ -51,11 +51,14 @@ internal static class MockLab
     {
         var header = Encoding.ASCII.GetBytes(
             $$$"""{"{{{tensor}}}":{"dtype":"U8","shape":[{{{bytes}}}],"data_offsets":[0,{{{bytes}}}]}}""");
-        var data = new byte[bytes];
-        random.NextBytes(data);
+        var data = new byte[Math.Min(bytes, 1 << 20)];
         using var file = new BinaryWriter(File.Create(path));
         file.Write(header.LongLength);
         file.Write(header);
-        file.Write(data);
+        for (; bytes > 0; bytes -= data.Length)
+        {
+            random.NextBytes(data);
+            file.Write(data, 0, (int)Math.Min(data.Length, bytes));
+        }
     }
 }

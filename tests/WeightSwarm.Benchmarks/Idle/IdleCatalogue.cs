@@ -16,6 +16,9 @@ internal sealed record IdleCatalogue(int Models, int Files, int Commits)
 {
     private const long FileBytes = 64 << 10;
 
+    /// <summary>How long ago the models were catalogued.</summary>
+    public TimeSpan Age { get; init; }
+
     /// <summary>Writes each model's files into a subfolder.</summary>
     public void WriteFiles(string parent)
     {
@@ -27,6 +30,7 @@ internal sealed record IdleCatalogue(int Models, int Files, int Commits)
     {
         using var founder = NodeKey.Load(Directory.GetFiles(states[0], "founder-*.key").Single());
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        var addedMs = nowMs - (long)Age.TotalMilliseconds;
         var models = CreateModels();
         IReadOnlyList<Record>? records = null;
         foreach (var state in states)
@@ -34,8 +38,8 @@ internal sealed record IdleCatalogue(int Models, int Files, int Commits)
             ModelPlanter.Plant(state, founderState: null, models, getOrigin: null);
             using var store = NodeStore.Open(state, TimeProvider.System);
             var network = store.Membership.Get()!.Network;
-            var unsigned = models.SelectMany(model => Describe(model, store.Content, nowMs)).ToList();
-            records ??= UnsignedRecord.SignAll(unsigned, founder, network, (ulong)nowMs, nowMs);
+            var unsigned = models.SelectMany(model => Describe(model, store.Content, addedMs)).ToList();
+            records ??= UnsignedRecord.SignAll(unsigned, founder, network, (ulong)addedMs, addedMs);
             store.Records.Upsert(records.Select(StoredRecord.FromRecord));
             // A new node would spend its first hour auditing every copy.
             var passed = new ReplicaAuditHistory { PassedMs = nowMs, RestartMs = nowMs, Passes = 1 };

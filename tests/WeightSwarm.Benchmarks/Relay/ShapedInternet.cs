@@ -91,6 +91,17 @@ internal sealed class ShapedInternet(int mbit, int? queueMs = null, string? tcp 
     public void LimitUplink(int site, int uplinkMbit) =>
         Run($"router{site}", $"tc qdisc replace dev wan root tbf rate {uplinkMbit}mbit burst 16kb latency 200ms");
 
+    /// <summary>Limits one server's line, with queues of 50 ms. A speed of 0 leaves that direction as it is.</summary>
+    public void LimitServer(int site, int uplinkMbit, int downlinkMbit)
+    {
+        var server = $"server{site}";
+        foreach (var (machine, link, speed) in new[] { (server, "wan", uplinkMbit), (Backbone, server, downlinkMbit) })
+            if (speed > 0)
+                Run(
+                    machine,
+                    $"tc qdisc replace dev {link} root tbf rate {speed}mbit burst {BurstKilobytes}kb latency 50ms");
+    }
+
     public void Dispose() => Wait(_network.DisposeAsync().AsTask());
 
     private static void Wait(Task task) => task.GetAwaiter().GetResult();

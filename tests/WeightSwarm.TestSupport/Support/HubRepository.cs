@@ -72,6 +72,10 @@ internal sealed record HubRepository(
     /// <summary>Returns a commit whose files are read once, instead of for each request.</summary>
     public HubRepository KeepInMemory() => this with { Contents = Paths.ToDictionary(path => path, Read) };
 
+    /// <summary>Returns a commit whose files read as empty, for a handler that streams them from disk itself.</summary>
+    public HubRepository WithoutContents() =>
+        this with { Contents = Paths.ToDictionary(path => path, _ => Array.Empty<byte>()) };
+
     public byte[] Read(string path) => Contents?[path] ?? File.ReadAllBytes(Path.Combine(Folder, path));
 
     public bool IsLarge(string path) => IsLargeFile(Path.Combine(Folder, path));
@@ -101,20 +105,15 @@ internal sealed record HubRepository(
 
     private object CreateEntry(string path)
     {
-        var content = Read(path);
-        if (!IsLarge(path)) return new { type = "file", oid = ComputeGitId(content), size = content.Length, path };
-        var pointer = CreateLfsPointer(content);
+        var file = Path.Combine(Folder, path);
+        var (blob, size) = (GetGitBlob(file), new FileInfo(file).Length);
+        if (!IsLarge(path)) return new { type = "file", oid = ComputeGitId(blob), size, path };
         return new
         {
             type = "file",
-            oid = ComputeGitId(pointer),
-            size = content.Length,
-            lfs = new
-            {
-                oid = Convert.ToHexStringLower(SHA256.HashData(content)),
-                size = content.Length,
-                pointerSize = pointer.Length,
-            },
+            oid = ComputeGitId(blob),
+            size,
+            lfs = new { oid = ComputeSha256(file), size, pointerSize = blob.Length },
             xetHash = new string('5', 64),
             path,
         };
@@ -125,13 +124,14 @@ internal sealed record HubRepository(
 
     private static bool IsLargeFile(string path) => new FileInfo(path).Length > MaxGitFileBytes;
 
-    private static byte[] GetGitBlob(string path)
-    {
-        var content = File.ReadAllBytes(path);
-        return IsLargeFile(path) ? CreateLfsPointer(content) : content;
-    }
+    private static byte[] GetGitBlob(string path) => !IsLargeFile(path) ? File.ReadAllBytes(path)
+        : Encoding.ASCII.GetBytes(
+            "version https://git-lfs.github.com/spec/v1\n"
+            + $"oid sha256:{ComputeSha256(path)}\nsize {new FileInfo(path).Length}\n");
 
-    private static byte[] CreateLfsPointer(byte[] content) => Encoding.ASCII.GetBytes(
-        "version https://git-lfs.github.com/spec/v1\n"
-            + $"oid sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}\nsize {content.Length}\n");
+    private static string ComputeSha256(string path)
+    {
+        using var file = File.OpenRead(path);
+        return Convert.ToHexStringLower(SHA256.HashData(file));
+    }
 }

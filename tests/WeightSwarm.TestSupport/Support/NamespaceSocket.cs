@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace WeightSwarm.IntegrationTests.Support;
+namespace WeightSwarm.Tests.Support;
 
-/// <summary>Lets the test process reach the loopback interface of a <see cref="NatInternet"/> machine.</summary>
+/// <summary>Lets the test process listen or connect on a machine of <see cref="NetworkNamespaces"/>.</summary>
 internal static class NamespaceSocket
 {
     private const int NetworkNamespace = 0x40000000; // CLONE_NEWNET
