@@ -102,7 +102,7 @@ public sealed class SwarmCore
             case CoreInput.BlocksChanged blocks: _parts.Views.UpdateRoster(blocks.Nodes); break;
             case CoreInput.SeparationRequested separation: _parts.Housemates.Separate(separation.Nodes); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
-            case CoreInput.UsableOriginsChanged origins: replication.Origins = origins.Models; break;
+            case CoreInput.UsableOriginsChanged origins: replication.SetOrigins(origins.Models); break;
             case CoreInput.OriginChecked seen:
                 _parts.Publisher.Publish(
                     RecordKind.OriginReport, seen.Model.ToArray(), OriginAvailabilityCodec.Write(seen.Finding),

@@ -62,7 +62,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     public long OfferedBytes => Math.Max(0, Space.FreeBytes - _fetches.GetUnreservedBytes(Space));
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
-    public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
+    public ImmutableSortedSet<Hash256> Origins { get; private set; } = [];
 
     /// <summary>The slices that this node advertises, and their records.</summary>
     public HoldingTracker Holdings { get; } = new(publisher);
@@ -85,6 +85,14 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         HasNewCapacity |= !models.IsSubsetOf(Pinned);
         Pinned = models;
         Holdings.SetPinned(models);
+    }
+
+    /// <summary>Sets the <see cref="Origins"/>. One may be the only source of a model that was just added.</summary>
+    public void SetOrigins(ImmutableSortedSet<Hash256> models)
+    {
+        HasNewCapacity |= Plan.Steps.Any(step => step.Action == ReplicationPlanAction.Blocked
+            && models.Contains(step.Model) && !Origins.Contains(step.Model));
+        Origins = models;
     }
 
     /// <summary>Records verified slices, which are the owner's own files if <paramref name="inPlace"/>.</summary>

@@ -173,6 +173,19 @@ public sealed class FetchTimingTests
     }
 
     [Fact]
+    public void NewModel_WithOnlyAnOrigin_IsFetchedWhenThatIsReportedAsUsable()
+    {
+        _bench.Handle(new CoreInput.StartupLoadCompleted());
+        Advance(10 * Second);
+        PushEntry(slices: 1);
+        Advance(2 * Second);
+        _bench.Handle(new CoreInput.UsableOriginsChanged([_entry.ModelId]));
+        Advance(Second);
+
+        Assert.Single(_running);
+    }
+
+    [Fact]
     public void FetchEnds_NextOnesStartOnTheNextTick_AndTheLastIsAnnouncedImmediately()
     {
         StartWithModel(slices: 40);
