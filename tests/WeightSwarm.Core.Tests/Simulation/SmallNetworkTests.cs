@@ -62,15 +62,37 @@ public sealed class SmallNetworkTests : IDisposable
         Assert.Equal((stalledModels + 1) * GiB, _world.Metrics.TransferredBytes);
     }
 
-    [Fact]
-    public void NewModel_IsClaimedInTheFirstPass()
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(5, 1)]
+    [InlineData(5, 4)]
+    public void NewModel_IsClaimedInTheFirstPass(int nodes, int slices)
     {
-        Start(nodes: 3, copies: 3, donors: [1, 2]);
+        Start(nodes, copies: nodes, donors: [.. Enumerable.Range(1, nodes - 1)]);
 
-        Add(at: 0);
+        _world.AddModel(0, 0, slices, GiB);
         _world.RunFor(3_000);
 
-        Assert.Equal(2, _world.Metrics.FetchesStarted);
+        Assert.Equal(nodes - 1, _world.Metrics.FetchesStarted);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void NewVolunteers_CopyOldModelsAtOnce_AndMakeNoSurplus(int volunteers)
+    {
+        const int holders = 3, copies = 5, models = 20;
+        Start(holders + volunteers, copies, donors: [.. Enumerable.Range(1, 2 + volunteers)], lateNodes: volunteers);
+        for (var model = 0; model < models; model++) _world.AddModel(0, model, slices: 1, 16 * MiB);
+        _world.RunFor(Day + Hour);
+        var (before, missing) = (_world.Metrics.FetchesStarted, Math.Min(volunteers, copies - holders));
+
+        for (var node = holders; node < holders + volunteers; node++) _world.Start(node, 0);
+
+        _world.RunUntil("copying starts", 15_000, 1000, () => _world.Metrics.FetchesStarted > before);
+        _world.RunUntil("all are copied", 5 * Minute, 1000, () => _world.GetMinCopies() == holders + missing);
+        _world.RunFor(Hour);
+        Assert.Equal(missing * models, _world.Metrics.FetchesStarted - before);
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed record SwarmView
 
     /// <summary>
     /// The slices that this node's disks may have, but that it has yet to verify; null stands for all of a model's.
-    /// They are not replicas. Only for reports.
+    /// They are not replicas.
     /// </summary>
     public ImmutableSortedDictionary<Hash256, SliceSet?> Unchecked { get; init; } =
         ImmutableSortedDictionary<Hash256, SliceSet?>.Empty;
@@ -58,7 +58,7 @@ public sealed record SwarmView
     public bool IsUnchecked(Hash256 model, int first, int count = 1) => Unchecked.TryGetValue(model, out var slices)
         && (slices is null || Enumerable.Range(first, count).All(slices.Contains));
 
-    /// <summary>The models that other nodes claim to be verifying on their disks. Only for reports.</summary>
+    /// <summary>The models that other nodes claim to be verifying on their disks. They are not replicas.</summary>
     public ImmutableArray<DiskCheckPage> DiskChecks { get; init; } = [];
 
     /// <summary>Finds another node that is verifying a model, and whose copy would count; null if none is.</summary>

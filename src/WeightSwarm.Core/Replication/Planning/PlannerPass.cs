@@ -24,6 +24,7 @@ internal sealed class PlannerPass
     private readonly PartialCopyCompleter _completer;
     private readonly PriorityFetchScheduler _priorityFetches;
     private readonly FetchStallMemory _stalls;
+    private readonly LostReplicaMemory _losses;
     private readonly ImmutableArray<Hash256> _ownDisk;
     // The running fetches that receive nothing, by index in _fetches.
     private readonly List<(int Index, FetchPace Pace, ConcurrentFetchLimiter.Fetch Fetch)> _silent = [];
@@ -41,10 +42,12 @@ internal sealed class PlannerPass
     private FetchSource[]? _sources;
 
     public PlannerPass(
-        SwarmView view, LocalPlannerInput own, PartialCopyCompleter completer, FetchStallMemory stalls, Instant now)
+        SwarmView view, LocalPlannerInput own, PartialCopyCompleter completer, FetchStallMemory stalls,
+        LostReplicaMemory losses, Instant now)
     {
         stalls.Update(view, own, now);
-        _stalls = stalls;
+        losses.Update(view, now);
+        (_stalls, _losses) = (stalls, losses);
         _ownDisk = [view.Self.Hash];
         _view = view;
         _own = own;
@@ -248,6 +251,8 @@ internal sealed class PlannerPass
             Source = obstacle is null ? GetSource(counted.Model, slice) : FetchSource.Unknown,
             JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
+            CertainNeed = obstacle is null && !_losses.MayRegainReplica(model.ModelId)
+                ? tally.Counts.Target - tally.Holders - tally.Counts.Claims : 0,
             Priority = RepairPriority.Compute(_nodes, counted.Model, tally),
         });
     }

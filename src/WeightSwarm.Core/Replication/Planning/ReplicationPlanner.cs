@@ -12,10 +12,10 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// slice's replicas (<see cref="SliceReplicaCounter"/>), and decides which missing copies the network has space for
 /// (<see cref="SpaceAllocation"/>). For each slice of those, it finds this node's place in the queue of nodes that
 /// could fetch it (<see cref="PlacementOrder"/>), and returns an action and a reason.</para>
-/// <para>Only four things are kept between passes: how long this node has waited for its turn at each slice
-/// (<see cref="SliceFetchWaitState"/>), the <see cref="FetchStallMemory"/>, the <see cref="AwaitedRoomMemory"/>, and
-/// the rate limit of <see cref="PartialCopyCompleter"/>. The same view, local input, time and state produce the same
-/// plan.</para>
+/// <para>Only five things are kept between passes: how long this node has waited for its turn at each slice
+/// (<see cref="SliceFetchWaitState"/>), the <see cref="FetchStallMemory"/>, the <see cref="AwaitedRoomMemory"/>, the
+/// <see cref="LostReplicaMemory"/>, and the rate limit of <see cref="PartialCopyCompleter"/>. The same view, local
+/// input, time and state produce the same plan.</para>
 /// <para>When the plan says to fetch a slice (<c>Take</c>), the caller announces the fetch to other nodes and lists the
 /// slice in <see cref="LocalPlannerInput.Fetching"/>. Not thread-safe.</para>
 /// </summary>
@@ -25,6 +25,7 @@ internal sealed class ReplicationPlanner
     private readonly PartialCopyCompleter _completer = new();
     private readonly FetchStallMemory _stalls = new();
     private readonly AwaitedRoomMemory _rooms = new();
+    private readonly LostReplicaMemory _losses = new();
 
     /// <summary>Number of model slices that this node was waiting its turn to fetch in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
@@ -34,5 +35,5 @@ internal sealed class ReplicationPlanner
     /// the times in <paramref name="view"/> at which nodes went offline.
     /// </summary>
     public ReplicationPlan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
-        new PlannerPass(view, own, _completer, _stalls, now).Run(ref _firstSeen, _rooms);
+        new PlannerPass(view, own, _completer, _stalls, _losses, now).Run(ref _firstSeen, _rooms);
 }

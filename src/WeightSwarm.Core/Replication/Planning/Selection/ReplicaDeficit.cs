@@ -48,6 +48,14 @@ internal sealed record ReplicaDeficit
     /// <summary>Number of missing replicas that the network has space for, as parts of whole copies.</summary>
     public int Need => Math.Min(Tally.Need, Share?.Replicas ?? int.MaxValue);
 
+    /// <summary>
+    /// Number of replicas that would be missing even if every holder returned and counted; at most 0 if none would.
+    /// </summary>
+    public int CertainNeed { get; init; }
+
+    /// <summary>Whether this node's place in line is for a replica that no returning holder can make surplus.</summary>
+    public bool IsCertain => CertainNeed >= Math.Clamp(Need, 1, Candidates.Rank + 1);
+
     /// <inheritdoc cref="HigherRankedFetchers.GetTimeoutFactor"/>
     public int TimeoutFactor => Workers.GetTimeoutFactor(Tally, Need);
 

@@ -13,6 +13,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// replicas missing (<c>need</c>). Each further node waits a fixed delay (<c>step</c>) longer than the one before, and
 /// stops waiting if enough nodes have announced a fetch:</para>
 /// <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code>
+/// <para><c>confirm</c> gives holders time to return. It is skipped if the replica is needed even then
+/// (<see cref="ReplicaDeficit.IsCertain"/>).</para>
 /// <para>The wait restarts whenever this node moves up the queue; see <see cref="SliceFetchWaitState"/>. It does not
 /// start while enough nodes ahead in the queue are downloading the model (<see cref="HigherRankedFetchers"/>).</para>
 /// <para>For urgent repairs, <c>step</c> is shorter than the interval between planner passes, so this node may start
@@ -157,7 +159,10 @@ internal sealed class SliceFetchScheduler(
         // Below a target of three, older members would not count this node's copy, and would make their own as well.
         var yieldsToOlder = deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && nodes.IsNewcomer;
         var slot = Math.Max(0, candidates.Rank - turns + 1);
-        var passes = candidates.PassesToYield + (yieldsToOlder ? FetchCandidateRank.PassesToBeSeen : 0);
+        // Friends see each other's space, so those first in line know whether any node is left to yield to.
+        var isFirstAmongFriends = slot == 0 && nodes.View.IsSmall && (deficit.IsCertain || IsFirstCopying(deficit));
+        var passes = isFirstAmongFriends && candidates.Others < deficit.Need ? 0 : candidates.PassesToYield;
+        if (yieldsToOlder) passes += FetchCandidateRank.PassesToBeSeen;
         var turn = slot + GetStepsToYield(passes, deficit.Urgency, delays);
         // Even a last replica waits whole passes for a node that has most of a copy already.
         var yieldsToSharer = candidates.ModelSharersAhead >= (slot > 0 ? 1 : deficit.Need);
@@ -165,13 +170,14 @@ internal sealed class SliceFetchScheduler(
         var timeoutFactor = deficit.TimeoutFactor;
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
+            .WithCertainty(deficit.IsCertain, now)
             .WithFetcherProgress(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
         StillWaiting[key] = seen;
-        var confirmed = seen.GetSinceMs(deficit.Urgency) + delays.ConfirmMs;
+        var confirmed = seen.GetConfirmedMs(deficit.Urgency, delays.ConfirmMs);
         var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, delays, timeoutFactor, deficit.Workers.HaveFiles);
         var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, delays.ConfirmMs)) + turn * delays.StepMs;
-        // Any jitter costs the wait for another pass, and those first in line for a new model have no rivals.
-        if (turn > 0 || !nodes.View.IsSmall || !IsFirstCopying(deficit)) due += deficit.JitterMs;
+        // Any jitter costs the wait for another pass, and friends who are first in line have no rivals.
+        if (turn > 0 || !isFirstAmongFriends) due += deficit.JitterMs;
         var mayFallToThisNode = now >= leftUntil && !TakesAllocatedSpace(deficit);
         if (slot <= LastReservingSlot && mayFallToThisNode) _reservedInLevel += deficit.NewBytes;
         if (now < leftUntil)

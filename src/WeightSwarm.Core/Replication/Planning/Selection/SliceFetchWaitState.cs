@@ -31,13 +31,24 @@ internal readonly record struct SliceFetchWaitState
     private long? BelowTargetSinceMs { get; init; }
     private long? PoorSpreadSinceMs { get; init; }
 
+    /// <summary>Since when the shortage has been <see cref="ReplicaDeficit.IsCertain"/>; null if it is not.</summary>
+    private long? CertainSinceMs { get; init; }
+
+    /// <summary>Returns when the shortage became certain, or else has lasted <paramref name="confirmMs"/>.</summary>
+    public long GetConfirmedMs(RepairUrgency urgency, long confirmMs) =>
+        Math.Clamp(CertainSinceMs ?? long.MaxValue, GetSinceMs(urgency), GetSinceMs(urgency) + confirmMs);
+
     /// <summary>
-    /// Returns the time from which this node's turn is counted: when the shortage has lasted
-    /// <paramref name="confirmMs"/>, or when this node last moved up the queue, whichever is later. Without that
-    /// restart, many nodes would be overdue at once whenever a node ahead left or timed out.
+    /// Returns the time from which this node's turn is counted: when the shortage was confirmed, or when this node last
+    /// moved up the queue, whichever is later. Without that restart, many nodes would be overdue at once whenever a
+    /// node ahead left or timed out.
     /// </summary>
     public long GetTurnsStartMs(RepairUrgency urgency, long confirmMs) =>
-        Math.Max(GetSinceMs(urgency) + confirmMs, RestartedMs);
+        Math.Max(GetConfirmedMs(urgency, confirmMs), RestartedMs);
+
+    /// <summary>Records whether the shortage is <see cref="ReplicaDeficit.IsCertain"/>.</summary>
+    public SliceFetchWaitState WithCertainty(bool isCertain, long nowMs) =>
+        this with { CertainSinceMs = isCertain ? CertainSinceMs ?? nowMs : null };
 
     /// <summary>Returns when the slice's repair first had this urgency. Throws if it never did.</summary>
     public long GetSinceMs(RepairUrgency urgency) => (urgency switch
