@@ -145,10 +145,7 @@ public sealed class FetchReliabilityTrackerTests
             .Select(id => KeyValuePair.Create(id, view.Nodes[id] with { BreaksClaims = true }));
         view = view with { Nodes = view.Nodes.SetItems(breakers) };
         var step = Assert.Single(planner.Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
-        Assert.Contains("first in line", step.Reason, StringComparison.Ordinal);
-        var taken = Assert.Single(
-            planner.Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now.Plus(step.DueInMs)).Steps);
-        Assert.Equal(ReplicationPlanAction.Take, taken.Action);
+        Assert.Equal(ReplicationPlanAction.Take, step.Action);
     }
 
     private void BreakThreeClaims()

@@ -15,6 +15,9 @@ public sealed class ReplicationPlannerTests
     private static SwarmFixture OneSlice(int copies = 2, FailureDomainRule domains = FailureDomainRule.Node) =>
         new SwarmFixture().WithCopies(copies, domains).With(SwarmFixture.Model(0, 1)).Node(1).Node(9).Holds(9, 0);
 
+    /// <summary>Three copies of four count. The fourth may return, but its node has no record.</summary>
+    private static SwarmFixture OneHolderMissing() => OneSlice(4).Nodes(7, 8).Holds(8, 0).Holds(7, 0).Holds(6, 0);
+
     private static ReplicationPlanStep GetStep(
         SwarmFixture swarm, LocalPlannerInput? own = null, long afterMs = 0, ReplicationPlanner? planner = null) =>
         Assert.Single((planner ?? new ReplicationPlanner())
@@ -52,7 +55,7 @@ public sealed class ReplicationPlannerTests
     [Fact]
     public void Plan_TopRankedCandidate_WaitsOnlyForTheJitter()
     {
-        var step = GetStep(OneSlice());
+        var step = GetStep(OneSlice().Holds(6, 0));
         Assert.Equal(ReplicationPlanAction.Wait, step.Action);
         Assert.InRange(step.DueInMs, 0, TimingProfile.Drill.LastCopy.StepMs / 5);
     }
@@ -109,7 +112,7 @@ public sealed class ReplicationPlannerTests
     [Fact]
     public void Plan_UrgencyWithAConfirmationDelay_WaitsForItFirst()
     {
-        var swarm = OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0);
+        var swarm = OneHolderMissing();
         var planner = new ReplicationPlanner();
         var step = GetStep(swarm, planner: planner);
         Assert.Equal(
@@ -123,7 +126,7 @@ public sealed class ReplicationPlannerTests
     public void Plan_DeficitThatWentAway_IsForgotten()
     {
         var planner = new ReplicationPlanner();
-        var thin = OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0);
+        var thin = OneHolderMissing();
         GetStep(thin, planner: planner);
         Assert.Equal(1, planner.Waiting);
         Assert.Empty(
@@ -287,7 +290,7 @@ public sealed class ReplicationPlannerTests
     public void Plan_CircuitBreakerCloses_RestartsTheConfirmation()
     {
         var planner = new ReplicationPlanner();
-        var swarm = OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0);
+        var swarm = OneHolderMissing();
         GetStep(swarm, null, 0, planner);
         GetStep(swarm, SwarmFixture.CreateSituation() with { CircuitBreakerOpen = true }, 5_000, planner);
         Assert.Equal("waiting 1 s to confirm that a copy is needed", GetStep(swarm, null, 9_000, planner).Reason);

@@ -215,9 +215,8 @@ public sealed class LocationReplicaCountsTests
         Assert.Equal(ReplicationPlanAction.Wait, step.Action);
         // Nodes 12 and 13 are outside the AS and two copies are needed, so this node has the second turn, delayed by
         // two passes.
-        var wait = step.DueInMs - TimingProfile.Drill.GetFetchDelays(step.Urgency).ConfirmMs;
         var minWait = TimingProfile.Drill.GetFetchDelays(step.Urgency).StepMs + (2 * TimingProfile.Drill.PlanMs);
-        Assert.InRange(wait, minWait, minWait + TimingProfile.Drill.GetFetchDelays(step.Urgency).StepMs);
+        Assert.InRange(step.DueInMs, minWait, minWait + TimingProfile.Drill.GetFetchDelays(step.Urgency).StepMs);
 
         var planner = new ReplicationPlanner();
         planner.Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now);
