@@ -135,6 +135,8 @@ internal sealed class OriginBench(BenchOptions options, ShapedInternet internet,
             await network.AddAsync(FirstHomeSite + home, _uplinkMbit, options.GetNumber("down", 200));
         network.Create(copies: HomeCount);
         foreach (var home in network.Homes) Donate(home, model);
+        // The first call to a daemon is slow, and must not be timed.
+        foreach (var home in network.Homes) _ = home.Status;
         await Pause.WhileMeasuringAsync(_rest);
 
         await TimeAria2Async(HomesRival, network.Homes[0], model);

@@ -20,7 +20,7 @@ internal sealed record Home(string Namespace, string State, DaemonProcess Daemon
         "/usr/sbin/ip", ["netns", "exec", Namespace, "env", "--ignore-environment", .. command]);
 }
 
-/// <summary>The homes of one network. The first is its founder. Every wait fails after <paramref name="cut"/>.</summary>
+/// <summary>The homes of one network. The first is its founder. A wait fails after <paramref name="cut"/>.</summary>
 internal sealed class HomeNetwork(ShapedInternet internet, string work, TimeSpan cut) : IAsyncDisposable
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
