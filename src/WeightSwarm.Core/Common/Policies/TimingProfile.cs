@@ -18,7 +18,7 @@ public enum RepairUrgency
 }
 
 /// <summary>The timers for fetching a missing replica at one <see cref="RepairUrgency"/>, in milliseconds.</summary>
-/// <param name="ConfirmMs">How long a replica must be missing before any node fetches it.</param>
+/// <param name="ConfirmMs">How long a replica that may return must be missing before a node fetches it.</param>
 /// <param name="StepMs">Further delay for each candidate node that rendezvous hashing ranks ahead of this one.</param>
 /// <param name="ClaimTtlMs">How long a fetch claim (a node's announcement that it is downloading the slice) stays valid
 /// without progress.</param>
