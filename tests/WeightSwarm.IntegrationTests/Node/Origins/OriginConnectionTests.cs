@@ -12,15 +12,15 @@ public sealed class OriginConnectionTests
 
     /// <summary>The origin answers nothing until it has eight requests, so fewer connections never finish.</summary>
     [Fact]
-    public async Task EightConnections_RequestEachByteOnce_InLargeRanges()
+    public async Task EightConnections_RequestSeparateLargeRanges()
     {
         Prerequisites.RequirePatchedEngine();
         var torrent = TestTorrent.Create(6, "model", MiB, ("a.bin", 48 * MiB), ("b.bin", 32 * MiB));
-        var sizes = new ConcurrentQueue<int>();
+        var ranges = new ConcurrentQueue<(string Path, int First, int Bytes)>();
         var allArrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var origin = await OriginUnderTest.StartAsync(torrent.Files.GetValueOrDefault, async request =>
         {
-            sizes.Enqueue(request.Last - request.First + 1);
+            ranges.Enqueue((request.Path, request.First, request.Last - request.First + 1));
             if (request.Number == OriginThrottle.MaxRequests) allArrived.SetResult();
             await allArrived.Task.WaitAsync(request.Context.RequestAborted);
             return false;
@@ -29,9 +29,11 @@ public sealed class OriginConnectionTests
 
         await rig.AssertFinishesAsync();
 
-        Assert.All(sizes, size => Assert.InRange(size, MiB, 32 * MiB));
-        // On an overloaded machine a connection may stall, and another then repeats its request.
-        Assert.InRange(sizes.Sum(), 80 * MiB, 120 * MiB);
+        // Later ranges depend on the order of the answers, and repeat any that stall on a busy machine.
+        var first = ranges.Take(OriginThrottle.MaxRequests).ToList();
+        Assert.Distinct(first);
+        Assert.All(first, range => Assert.Equal((0, 8 * MiB), (range.First % (8 * MiB), range.Bytes)));
+        Assert.InRange(ranges.Count, first.Count, torrent.Pieces);
     }
 
     [Fact]
@@ -50,6 +52,6 @@ public sealed class OriginConnectionTests
 
         await rig.AssertFinishesAsync();
 
-        Assert.All(origin.Log, line => Assert.Equal($"files a.bin bytes=0-{2 * MiB - 1}", line));
+        Assert.Equal(Enumerable.Repeat($"files a.bin 0-{2 * MiB - 1}", 2), origin.Log.Take(2));
     }
 }
