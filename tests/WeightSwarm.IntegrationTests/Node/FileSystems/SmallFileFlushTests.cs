@@ -7,8 +7,7 @@ namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 /// <summary>Small files share their flushes, which an ext4 volume's device counts.</summary>
 public sealed class SmallFileFlushTests
 {
-    // The count includes the journal's own commits, every five seconds, so it grows on a busy machine.
-    private const int Files = 500, MaxFlushes = Files / 3;
+    private const int Files = 500, MaxFlushes = 50;
 
     // Not among the quick tests, whose unwritten data would make the daemon flush each file.
     [NamespaceFact]
@@ -21,7 +20,8 @@ public sealed class SmallFileFlushTests
         await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m", folder));
         var (image, volume) = (swarm.At("image"), Directory.CreateDirectory(swarm.At("volume")).FullName);
         await RunAsync("/usr/sbin/mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image, "8G");
-        await RunAsync("mount", "-o", "loop", image, volume);
+        // The journal's timed commits would make the count depend on the machine's speed.
+        await RunAsync("mount", "-o", "loop,commit=3600", image, volume);
         try
         {
             var device = await RunAsync("findmnt", "--noheadings", "--output", "MAJ:MIN", volume);
