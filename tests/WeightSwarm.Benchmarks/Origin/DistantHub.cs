@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Origin;
 
-/// <summary>What a <see cref="DistantHub"/> and its CDN have served.</summary>
+/// <summary>The traffic statistics of a <see cref="DistantHub"/> and its CDN.</summary>
 /// <param name="Requests">All requests, including redirects and the API.</param>
 /// <param name="Bytes">The bytes of files.</param>
 /// <param name="PeakRequests">The most requests that one address had open at once.</param>
