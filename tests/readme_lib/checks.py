@@ -36,7 +36,7 @@ def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
         failures.append(f"'{line}' exited with {actual}, not {code}")
     for pattern in patterns:
         if not re.search(pattern, output):
-            failures.append(f"the output of '{line}' does not match {pattern}")
+            failures.append(f"the output of '{line}' does not match {pattern}:\n{output}")
     return output
 
 def check_transcript(page: pathlib.Path, command: str, output: str) -> None:

@@ -48,6 +48,13 @@ def run_without_root(readme: pathlib.Path, process: str) -> None:
         failures.append("Ctrl-C did not stop the daemon cleanly")
     check(second, "rm -r ~/.local/state/weightswarm")
 
+def join(friend: Terminal) -> None:
+    """Setup waits only ten seconds for the first connection, and then advises running it again."""
+    outcome = r"my-network|has\s+answered\s+yet"
+    if "my-network" not in check(friend, "sudo weightswarm setup", outcome):
+        wait_for(friend, "weightswarm status", r"my-network")
+        check(friend, "sudo weightswarm setup", r"my-network")
+
 def main() -> None:
     root, model, founders_process, friends_process = sys.argv[1:]
     page = pathlib.Path(root, "docs/getting-started.md")
@@ -69,7 +76,7 @@ def main() -> None:
     mailed = textwrap.fill(re.findall(r"wsw1\w+", outputs["weightswarm invite"])[0], 72)
     friend = log_in(friends_process, ANSWERS | {"to start a network:": mailed})
     check(friend, INSTALL)
-    check(friend, "sudo weightswarm setup", r"my-network")
+    join(friend)
     for terminal in founder, friend:
         check_transcript(page, "weightswarm health", wait_for(terminal, "weightswarm health", r"2 of 5 +endangered"))
         check_transcript(page, "weightswarm status", wait_for(terminal, "weightswarm status", r"^No problems"))
