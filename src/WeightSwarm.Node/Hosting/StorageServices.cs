@@ -82,6 +82,7 @@ internal static class StorageServices
         .AddSingleton<DonationCleaner>()
         .AddSingleton<LostDiskReporter>()
         .AddSingleton<ChangedFileVerifier>()
+        .AddSingleton<StandbyFolders>()
         .AddSingleton<ReplicaRescanRunner>()
         .AddSingleton<LocalModelMetadataResolver>()
         .AddSingleton<ReplicaReconciler>()

@@ -111,8 +111,12 @@ public static class InPlaceModelFiles
         if (DiskFiles.IsReadDenied(path))
             return new FileChange(file.Path, $"{path} cannot be read: permission denied") { IsDenied = true };
         if (DiskFiles.ReadStamp(path) is not { } now)
-            return new FileChange(
-                file.Path, $"{(DiskFiles.ReadLink(path) is ['/', ..] target ? target : path)} is gone");
+        {
+            var place = DiskFiles.ReadLink(path) is ['/', ..] target ? target : path;
+            // A blob is named after its hash.
+            var name = Path.GetFileName(place) == Path.GetFileName(path) ? "" : $"{file.Path} at ";
+            return new FileChange(file.Path, $"{name}{place} is gone");
+        }
         if (now.Bytes != file.Bytes)
             return new FileChange(file.Path, $"{path} is {now.Bytes} bytes, but was {file.Bytes}");
         var hasOtherStamp = now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode;

@@ -19,7 +19,7 @@ internal sealed partial class InPlaceModelSeeder(
     NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
     StoredSliceTracker tracker, ReplicaReporter reporter, ModelTorrentManager torrents,
     UnchangedContentDetector detector, ChangedFileVerifier verifier, UserFileChangeTracker handled,
-    ILogger<InPlaceModelSeeder> log)
+    StandbyFolders standbys, ILogger<InPlaceModelSeeder> log)
 {
     private const int MaxListed = 5;
 
@@ -90,8 +90,8 @@ internal sealed partial class InPlaceModelSeeder(
     {
         if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
         local = await detector.RecogniseAsync(content, local, stopping);
-        var changes = DetectChanges(local);
-        var served = GetUnchangedSlices(content, local.Verified, changes);
+        (local, var changes) = UndoChanges(content, local);
+        var served = GetUnchangedSlices(content, local, changes);
         await ServeUnchangedAsync(content, local, changes, served, stopping);
         await ReportChangesAsync(content, local, changes, served, stopping);
         reporter.ReportHolding(local.Key.Model);
@@ -136,7 +136,7 @@ internal sealed partial class InPlaceModelSeeder(
         {
             var changes = DetectChanges(local);
             verifier.Start(content, key, changes, hasIntact => CheckAsync(key, hasIntact, stopping), stopping);
-            if (!other.IsSupersededBy(GetUnchangedSlices(content, local.Verified, changes))) return;
+            if (!other.IsSupersededBy(GetUnchangedSlices(content, local, changes))) return;
             reporter.Withdraw(key.Model, other.Held);
             await torrents.UnloadAsync(key.Model, stopping);
         }
@@ -159,16 +159,17 @@ internal sealed partial class InPlaceModelSeeder(
     private async Task SyncWithFilesAsync(
         ModelContent content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
     {
+        (local, var changes) = UndoChanges(content, local);
         var key = local.Key;
         var known = table.Models.GetValueOrDefault(key.Model);
         if (known is not null) known.Files = local.Files;
-        var changes = DetectChanges(local);
-        var served = GetUnchangedSlices(content, local.Verified, changes);
+        var served = GetUnchangedSlices(content, local, changes);
         var away = await ReportChangesAsync(content, local, changes, served, stopping);
         // Loading the model again makes its damaged slices suspect, so that they are read once more.
         var hasDamaged = rereadsDamaged
             && store.Scrubs.ListSuspect(key).Any(slice => known?[slice] == SliceState.Missing);
-        if (known is null ? HasNothingToLoad(served, key) : known.Held.Equals(served) && !hasDamaged) return;
+        var isCurrent = known?.Folders[0].Key == key && known.Held.Equals(served) && !hasDamaged;
+        if (known is null ? HasNothingToLoad(served, key) : isCurrent) return;
         // Notify the network before the engine closes the files.
         if (known is not null)
         {
@@ -204,10 +205,20 @@ internal sealed partial class InPlaceModelSeeder(
         certain = certain.RemoveAll(change => change.IsHung);
         // A model has one set of away slices, which belongs to its donated folders if it has any.
         var isDonated = store.Models.ListFolders(local.Key.Model).Any(folder => !folder.InPlace);
-        var away = isDonated ? SliceSet.Empty : GetUnchangedSlices(content, local.Verified, certain).Except(served);
+        var away = isDonated ? SliceSet.Empty : GetUnchangedSlices(content, local, certain).Except(served);
         if (!isDonated || !served.IsEmpty)
             await reporter.SetUnavailableAsync(content.Entry, away, inPlace: true, stopping);
         return away;
+    }
+
+    /// <summary>Switches to the standby folder if that helps. Returns the folder to serve, and its changes.</summary>
+    private (LocalModelFolder Local, ImmutableArray<FileChange> Changes) UndoChanges(
+        ModelContent content, LocalModelFolder local)
+    {
+        var changes = DetectChanges(local);
+        if (standbys.TakeOver(content, local, changes) is not { } standby) return (local, changes);
+        warnings.Clear(DiagnosticKinds.FolderChanged, local.Key.Folder);
+        return (standby, DetectChanges(standby));
     }
 
     private ImmutableArray<FileChange> DetectChanges(LocalModelFolder local)
@@ -261,6 +272,7 @@ internal sealed partial class InPlaceModelSeeder(
             await InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files).RunAsync(
                 () => InPlaceModelFiles.LinkUnchanged(
                     content.Metainfo, local.Key.Folder, InPlaceModelFiles.GetUnchangedFolder(state, model), unchanged));
+        if (changes.IsEmpty) await standbys.PrepareAsync(content, local);
         await LoadAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
@@ -298,10 +310,17 @@ internal sealed partial class InPlaceModelSeeder(
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
         && !store.Models.Flags.Has(key, ModelFolderStateKey.Scan);
 
-    private static SliceSet GetUnchangedSlices(
-        ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
-        SliceSet.Create(verified.Slices.Except(changes.SelectMany(
-            change => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, change.Path))));
+    private SliceSet GetUnchangedSlices(
+        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes)
+    {
+        var changed = changes.Select(change => change.Path).ToHashSet();
+        var weights = local.Files.Where(StandbyFolders.IsWeights).Select(file => file.Path).ToList();
+        // The node's own small files must not keep it from fetching a new copy, which it cannot while it serves any.
+        if (weights.Count > 0 && changed.IsSupersetOf(weights)
+            && ModelSymlinkFolders.IsLinkFolder(state, local.Key.Folder)) return SliceSet.Empty;
+        return SliceSet.Create(local.Verified.Slices.Except(
+            changed.SelectMany(path => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, path))));
+    }
 
     private void UpdateWarning(CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes)
     {
@@ -319,8 +338,11 @@ internal sealed partial class InPlaceModelSeeder(
             DiagnosticKinds.FolderChanged, key.Folder,
             $"{entry.Model}: no longer fully served from {folder}: {description}",
             SuggestRemedy(entry, local, changes, isLinkFolder: folder != key.Folder)),
-            key.Model);
+            key.Model, isResolved: HasDonatedCopy);
         if (isNew) LogChanged(entry.Model, folder, description);
+
+        bool HasDonatedCopy() => entry.Slices == store.Models.ListFolders(key.Model).Where(other => !other.InPlace)
+            .SelectMany(other => other.Verified.Slices).Distinct().Count();
     }
 
     private static RemedyList SuggestRemedy(
@@ -341,7 +363,7 @@ internal sealed partial class InPlaceModelSeeder(
         {
             Subjects = [id],
         };
-        return RemedyList.FromString("Restore the original files")
+        return RemedyList.FromString("The problem ends if this node fetches a new copy. Otherwise restore the files")
             .Or(remove.Suggest(command => $"run {command} to clear this problem. {Cost}", Cost), ", or ");
     }
 

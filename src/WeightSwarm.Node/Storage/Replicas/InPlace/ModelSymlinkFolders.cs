@@ -24,8 +24,7 @@ public static class ModelSymlinkFolders
         StateFolder state, ImmutableSortedDictionary<string, string> files, Hash256? model = null)
     {
         var list = string.Concat(files.Select(file => $"{file.Key}\0{file.Value}\0")) + model;
-        var name = Hash256.Compute(Encoding.UTF8.GetBytes(list)).ToString()[..NameLength];
-        var folder = Path.Combine(GetRoot(state), name);
+        var folder = GetPath(state, Hash256.Compute(Encoding.UTF8.GetBytes(list)));
         foreach (var (path, place) in files)
         {
             var link = Path.Combine(folder, path);
@@ -36,6 +35,10 @@ public static class ModelSymlinkFolders
         }
         return folder;
     }
+
+    /// <summary>Returns the path of the folder that is named after a hash, such as a model's ID.</summary>
+    public static string GetPath(StateFolder state, Hash256 name) =>
+        Path.Combine(GetRoot(state), $"{name}"[..NameLength]);
 
     /// <summary>
     /// Deletes a generated folder of symbolic links, but not the files that they point to. Does nothing if this class
