@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Downloads.Hub;
@@ -31,7 +32,8 @@ namespace WeightSwarm.Control.Adding;
 /// </remarks>
 public sealed class AddHandler(
     PublicOriginAdder folders, HubAdder hubs, TorrentAddPlanner torrents, AnywhereAdder anywhere,
-    DownloadJobManager jobs, FollowSiteReader sites, FollowStore rules, AddReplyWriter replies) : IControlHandler
+    DownloadJobManager jobs, FollowSiteReader sites, FollowStore rules, AddReplyWriter replies,
+    DiscoveredModelSharer sharer) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -69,13 +71,15 @@ public sealed class AddHandler(
             client, progress => AddFolderAsync(request, caller, progress, cancellation), cancellation);
     }
 
-    private Task<AddModelResult> AddFolderAsync(
+    private async Task<AddModelResult> AddFolderAsync(
         AddRequest request, UnixUser caller, AddModelProgress progress, CancellationToken cancellation)
     {
         // With --origin, a name stands for a catalogued commit whose folder is not needed.
         var isName = request.Origin.Length > 0 && !Path.IsPathRooted(request.Path);
-        if (isName) return folders.MarkByNameAsync(request.Path, request.Origin, cancellation);
-        return folders.AddAsync(AddRequestMapper.ToPathRequest(request, caller), progress, cancellation);
+        if (isName) return await folders.MarkByNameAsync(request.Path, request.Origin, cancellation);
+        var folder = AddRequestMapper.ToPathRequest(request, caller);
+        var added = await folders.AddAsync(folder, progress, cancellation);
+        return await sharer.ShareAttachedAsync(folder, added, progress, cancellation);
     }
 
     private async Task<AddResult> AddFromHubAsync(

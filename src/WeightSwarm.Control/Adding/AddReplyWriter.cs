@@ -37,7 +37,8 @@ public sealed class AddReplyWriter(
         {
             if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
         }));
-        var reply = await MapAsync(result, result.IsPreserved, isSeeded: !result.IsPreserved, cancellation);
+        var isSeeded = result is { IsPreserved: false, IsPartial: false };
+        var reply = await MapAsync(result, result.IsPreserved, isSeeded, cancellation);
         await stream.FinishAsync(new AddEvent { Result = reply });
     }
 

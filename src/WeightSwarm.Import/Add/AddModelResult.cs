@@ -19,6 +19,9 @@ public sealed record AddModelResult(
     /// <summary>Whether the network has the weights already, and the folder is not shared.</summary>
     public bool IsPreserved { get; init; } = Commit.IsAttached;
 
+    /// <summary>Whether the shared files complete only some of the model's slices.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>Whether a hub is about to be asked for the commit's proof or visibility.</summary>
     public bool IsHubPending { get; init; }
 

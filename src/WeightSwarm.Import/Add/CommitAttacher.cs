@@ -63,7 +63,8 @@ public sealed class CommitAttacher(
             .Select(model => model.Entry).Take(MaxCompared))
         {
             // Donors decline a model by its licence, so all commits of an entry must have the same.
-            var fits = GitCommitProofVerifier.GetCommitId(entry.Revision) is { } own && own != id
+            var fits = GitCommitProofVerifier.GetCommitId(entry.Revision) is { } own
+                && (own != id || (commit.IsLocal && entry.Revision != commit.Revision))
                 && ModelLicence.AreSame(entry.Licence, commit.Licence);
             var isCandidate = HasIt(entry) || (fits && MayAttachOrPropose(snapshot, entry, commit.Model));
             if (!isCandidate || (await contents.GetAsync(entry, cancellation)).Content is not { } content) continue;

@@ -51,7 +51,6 @@ public sealed class FolderCommitAttacher(
         }
         store.PutAttached(model.Manifest.ToBytes().Span);
         List<string> notes = [CommitAttacher.FormatNote(content.Entry)];
-        if (add.Provenance.Donation is null) notes.Add(FormatPinNote($"{content.Entry.ModelId}"[..12]));
         if (known is not null) return new(known, Existing: true, notes, add.Plan.Paths);
 
         var (seen, note) = await attacher.ProtectMainAsync($"{add.Name}", files, add.Plan.Aliases, cancellation);
@@ -79,10 +78,14 @@ public sealed class FolderCommitAttacher(
     private async Task<ModelContent?> FindEntryAsync(
         PendingModelAdd add, List<CommitFile> files, CancellationToken cancellation)
     {
-        if (add is not { Plan: { Name: { } name } plan, Completeness: ModelFileSetCompleteness.Commit }) return null;
+        var isWhole = add.Completeness == ModelFileSetCompleteness.Commit;
+        if (add.Plan is not { Name: { } name } plan || (!isWhole && ModelName.IsCommit(plan.Revision))) return null;
         var content = await attacher.FindEntryAsync(
             new($"{name}", plan.Revision, plan.Licence, files) { IsLocal = true }, cancellation);
-        return content?.Entry.FindCommit($"{name}", plan.Revision) is null ? content : null;
+        if (content is null || content.Entry.FindCommit($"{name}", plan.Revision) is not null) return null;
+        // A cache gains small files over time. A selection that only leaves some out is meant to be without them.
+        var hasMore = files.ExceptBy(content.Manifest.Files.Select(file => file.Path), file => file.Path).Any();
+        return isWhole || hasMore ? content : null;
     }
 
     private async Task<IEnumerable<ModelCommit>> ListSameSizeAsync(

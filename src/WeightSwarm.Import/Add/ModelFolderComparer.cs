@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 
 namespace WeightSwarm.Import.Add;
@@ -28,7 +29,8 @@ internal static class ModelFolderComparer
     {
         var remaining = found.ToDictionary(file => file.Path, StringComparer.Ordinal);
         var differences = new List<string>();
-        foreach (var file in manifest.Files)
+        // Only the first differences are shown.
+        foreach (var file in manifest.Files.OrderByDescending(file => WeightFiles.IsWeights(file.Path, file.Bytes)))
         {
             if (!remaining.Remove(file.Path, out var actual)) differences.Add($"'{file.Path}' is missing");
             else if (actual.Bytes != file.Bytes)

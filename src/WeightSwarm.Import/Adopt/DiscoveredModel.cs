@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.V1;
 
@@ -9,7 +10,10 @@ namespace WeightSwarm.Import.Adopt;
 /// A file of a model found on this machine. <c>Path</c> is relative to the model and separated by '/'. The SHA-256 is
 /// in hexadecimal, as recorded by the program that stores the file; empty if unknown.
 /// </summary>
-public sealed record DiscoveredModelFile(string Path, string FullPath, long Bytes, string Sha256);
+public sealed record DiscoveredModelFile(string Path, string FullPath, long Bytes, string Sha256)
+{
+    internal bool IsWeights => WeightFiles.IsWeights(Path, Bytes);
+}
 
 /// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
 /// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
@@ -60,6 +64,9 @@ public sealed record DiscoveredModel
 
     /// <summary>Files known to be missing.</summary>
     public ImmutableArray<string> Missing { get; init; } = [];
+
+    /// <summary>Small files that no longer match their commit, and so are not among the <see cref="Files"/>.</summary>
+    public ImmutableArray<string> Edited { get; init; } = [];
 
     /// <summary>Why the model cannot be shared as is, apart from missing files; empty if it can.</summary>
     public string Problem { get; init; } = "";
@@ -116,7 +123,12 @@ public sealed record DiscoveredModel
         var paths = Files.Select(file => file.Path).Where(path => ModelReference.Selects(address.Path, path))
             .ToHashSet();
         if (!IsWhole(tag)) paths = OllamaName.Length > 0 ? [] : [.. CompanionFileFinder.SelectQuantisation(paths, tag)];
-        var files = Files.RemoveAll(file => !paths.Contains(file.Path));
+        return Without(file => !paths.Contains(file.Path));
+    }
+
+    internal DiscoveredModel Without(Predicate<DiscoveredModelFile> isLeftOut)
+    {
+        var files = Files.RemoveAll(isLeftOut);
         return files.Length == Files.Length ? this : this with
         {
             Files = files,

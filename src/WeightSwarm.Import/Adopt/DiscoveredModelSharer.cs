@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Platform.Linux;
@@ -17,6 +18,9 @@ public sealed record Adoption(
 {
     /// <summary>Whether missing small files may be fetched from the model's origin.</summary>
     internal bool MayUseOrigin => Hub is not null;
+
+    /// <summary>If the files are also added as a commit, the name under which both steps cache their hashes.</summary>
+    internal string? HashCacheName { get; init; }
 
     internal AddModelRequest CreateRequest(AddOptions options) => new(Model.Path, options)
     {
@@ -50,6 +54,37 @@ public sealed class DiscoveredModelSharer(
         return result with { Commit = commit };
     }
 
+    /// <summary>Shares the weights of a folder that <c>add</c> has attached as a commit, if it has.</summary>
+    public async Task<AddModelResult> ShareAttachedAsync(
+        AddModelRequest request, AddModelResult added, AddModelProgress progress, CancellationToken cancellation)
+    {
+        if (!added.Commit.IsAttached || request.Caller is not { } caller) return added;
+        var store = new ToolCacheFolder("", request.Path);
+        var model = await Task.Run(() => ModelFolderReader.Read(store, request.Path, cancellation), cancellation);
+        var adoption = new Adoption(model with { Name = added.Commit.Model }, "", caller, IsNamed: true, request.Hub);
+        return added with { Notes = [.. added.Notes, .. await ShareWeightsAsync(adoption, progress, cancellation)] };
+    }
+
+    /// <summary>Shares a commit's files as a copy of the entry that has its weights, if any. Returns notes.</summary>
+    private async Task<IReadOnlyList<string>> ShareWeightsAsync(
+        Adoption adoption, AddModelProgress progress, CancellationToken cancellation)
+    {
+        var model = adoption.Model;
+        var found = await matcher.FindBestCoverageAsync(model.Without(file => !file.IsWeights), cancellation);
+        if (found is null || !found.Entry.ListCommits().Any(commit => commit.Model == model.Name)
+            || await matcher.IsHeldAsync(found.Entry, cancellation)) return [];
+        adoption = adoption with { HashCacheName = ModelName.Parse(model.Name, out _)?.GetTorrentName(model.Revision) };
+        try
+        {
+            var coverage = LocallyAvailableModelFiles.Compute(found.Content, model);
+            return (await seeder.TryAdoptAsync(coverage, adoption, progress, cancellation))?.Notes ?? [];
+        }
+        catch (CommandException e)
+        {
+            return [$"these files do not count as a copy of {found.Entry.ShortName}: {e.Message}"];
+        }
+    }
+
     private async Task<AddModelResult> ShareAsync(
         Adoption adoption, AddModelProgress progress, CancellationToken cancellation)
     {
@@ -60,7 +95,14 @@ public sealed class DiscoveredModelSharer(
             (coverage, lost) = await MatchAsync(model, cancellation);
         if (lost is not null)
             return await AddSurvivorsAsync(adoption, new(lost, Manifest: null), progress, cancellation);
-        if (coverage is null) return await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation);
+        if (coverage is null)
+        {
+            // The weights come first, because a commit can be attached only to weights that some node has.
+            var notes = GitCommitProofVerifier.GetCommitId(model.Revision) is null
+                ? [] : await ShareWeightsAsync(adoption, progress, cancellation);
+            var added = await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation);
+            return added.Commit.IsAttached ? added with { Notes = [.. added.Notes, .. notes] } : added;
+        }
         var entry = coverage.Entry;
         if (await matcher.IsHeldAsync(entry, cancellation))
             return new AddModelResult(entry.FirstCommit, true, [], coverage.Files.Keys) { AlreadyHeld = true };

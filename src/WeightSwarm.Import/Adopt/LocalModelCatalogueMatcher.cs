@@ -196,10 +196,11 @@ public sealed partial class LocalModelCatalogueMatcher(
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         if (!ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty) return false;
         var id = GitCommitProofVerifier.GetCommitId(model.Revision);
-        var commit = entry.ListCommits().Skip(1).FirstOrDefault(one => HasSameName(one, model) && one.Revision == id);
-        if (commit is null || (await contents.GetAsync(commit, cancellation)).Content is not { } content) return false;
-        var files = model.Files.Select(file => new CommitFile(file.Path, file.Bytes, file.Sha256));
-        return AttachmentRule.ListChanged([.. files], content.CommitManifest.Files).Count == 0;
+        var files = model.Files.Select(file => new CommitFile(file.Path, file.Bytes, file.Sha256)).ToList();
+        foreach (var commit in entry.ListCommits().Skip(1).Where(one => HasSameName(one, model) && one.Id == id))
+            if ((await contents.GetAsync(commit, cancellation)).Content is { } content
+                && AttachmentRule.ListChanged(files, content.CommitManifest.Files).Count == 0) return true;
+        return false;
     }
 
     /// <summary>Compares the local files with a catalogue entry; null if its manifest cannot be fetched.</summary>

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
@@ -38,13 +39,14 @@ public sealed class LocalSliceSeeder(
         async Task<AddModelResult?> ShareAsync(string folder)
         {
             // The fetched files are exempt: they are in the state folder, and are verified against the manifest.
-            var scan = Scan(folder, content.Manifest.Files.Where(file => own.ContainsKey(file.Path)));
+            var scan = Scan(folder, own.Keys, path => own[path]);
             permissions.Check(scan, adoption.Caller);
             WriteInProgressCheck.CheckWriters(scan);
 
             var wanted = coverage.ListFilesToFetch();
             var problem = await fetcher.FetchAsync(content, wanted, folder, adoption.MayUseOrigin, cancellation);
-            var files = scan.Files.AddRange(Scan(folder, wanted).Files)
+            var fetched = Scan(folder, wanted.Select(file => file.Path), path => Path.Combine(folder, path));
+            var files = scan.Files.AddRange(fetched.Files)
                 .Sort((left, right) => ModelPath.Compare(left.Path, right.Path));
 
             var possible = coverage.GetSlicesWithin(files.Select(file => file.Path));
@@ -57,39 +59,47 @@ public sealed class LocalSliceSeeder(
                     ErrorCode.Donated, $"{entry.Model} is already stored in a local donated folder");
 
             progress.Start(AddPhase.Hashing);
-            var verified = await HashAsync(coverage, scan with { Files = files }, progress, cancellation);
+            var verified = await HashAsync(coverage, adoption, scan with { Files = files }, progress, cancellation);
+            var damaged = files.Except(verified).OrderByDescending(IsWeights).ToList();
             var paths = verified.Select(file => file.Path).ToList();
             var slices = coverage.GetSlicesWithin(paths);
-            if (slices.IsEmpty || IsBlockedByDonatedSlices(entry, slices))
-                throw new CommandException(
-                    ErrorCode.Differs,
-                    $"'{own.GetValueOrDefault(files.Except(verified).First().Path, folder)}' does not match the " +
-                    $"catalogued file of {entry.Model}: download it again");
+            var hasOnlyDamagedWeights = damaged.Exists(IsWeights) && !verified.Any(IsWeights);
+            if (slices.IsEmpty || hasOnlyDamagedWeights || IsBlockedByDonatedSlices(entry, slices))
+                throw new CommandException(ErrorCode.Differs, DescribeDamage(damaged[0]));
             await replicas.AdoptAsync(content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
-            return new AddModelResult(entry.FirstCommit, true, [.. ListNotes(coverage, paths, problem)], paths);
+            var warnings = damaged.Select(file => $"warning: {DescribeDamage(file)}");
+            return new(entry.FirstCommit, Existing: true, [.. warnings, .. ListNotes(coverage, paths, problem)], paths)
+            {
+                IsPartial = slices.Count < entry.Slices,
+            };
         }
+
+        string DescribeDamage(ScannedFile file) =>
+            $"'{file.FullPath}' does not match the catalogued file of {entry.Model}: download it again";
     }
+
+    private static bool IsWeights(ScannedFile file) => WeightFiles.IsWeights(file.Path, file.Bytes);
 
     // A model is served from one place, so a partial copy would hide the slices in a donated folder.
     private bool IsBlockedByDonatedSlices(CatalogueEntry entry, SliceSet slices) =>
         slices.Count < entry.Slices && store.Models.ListFolders(entry.ModelId).Any(local => !local.InPlace);
 
-    /// <summary>Lists those of the files that are in the folder.</summary>
-    private static FolderScanResult Scan(string folder, IEnumerable<ManifestFile> files)
+    /// <summary>Lists those of the files that exist.</summary>
+    private static FolderScanResult Scan(string folder, IEnumerable<string> paths, Func<string, string> getFullPath)
     {
         List<ScannedFile> found = [];
-        foreach (var file in files)
-            if (Path.Combine(folder, file.Path) is var path && FileChangeStamp.Read(path) is { } stamp)
-                found.Add(new(file.Path, path, stamp));
+        foreach (var path in paths)
+            if (FileChangeStamp.Read(getFullPath(path)) is { } stamp)
+                found.Add(new(path, getFullPath(path), stamp));
         return new(folder, [.. found], []);
     }
 
     /// <summary>Returns the files that match the manifest.</summary>
     private async Task<ImmutableArray<ScannedFile>> HashAsync(
-        LocallyAvailableModelFiles coverage, FolderScanResult scan, IProgress<FileHashProgress> progress,
-        CancellationToken cancellation)
+        LocallyAvailableModelFiles coverage, Adoption adoption, FolderScanResult scan,
+        IProgress<FileHashProgress> progress, CancellationToken cancellation)
     {
-        var torrent = coverage.Content.Metainfo.Name;
+        var torrent = adoption.HashCacheName ?? coverage.Content.Metainfo.Name;
         HashedModel model;
         try
         {
@@ -100,7 +110,7 @@ public sealed class LocalSliceSeeder(
         {
             throw new CommandException(ErrorCode.Changed, e.Message);
         }
-        store.ImportHashes.Delete(torrent);
+        if (adoption.HashCacheName is null) store.ImportHashes.Delete(torrent);
         var wanted = coverage.Content.Manifest.Files.ToDictionary(file => file.Path, file => file.Sha256);
         var verified = model.Manifest.Files.Where(file => file.Sha256 == wanted[file.Path])
             .Select(file => file.Path).ToHashSet();
@@ -127,7 +137,7 @@ public sealed class LocalSliceSeeder(
     {
         var paths = coverage.Content.Manifest.Files.Where(file => file.Bytes > 0).Select(file => file.Path).ToList();
         if (paths.Intersect(verified).Except(coverage.Files.Keys).ToList() is [_, ..] fetched)
-            yield return "this node keeps these files itself, because yours lack them: " +
+            yield return "this node keeps these files itself, because yours are missing or differ: " +
                 SentenceFormatter.JoinFirst(fetched);
         if (paths.Except(verified).ToList() is not [_, ..] missing) yield break;
         yield return $"this node shares {coverage.GetSlicesWithin(verified).Count} of the model's " +

@@ -18,7 +18,10 @@ internal sealed record LocallyAvailableModelFiles(
 
     public bool IsComplete => Bytes == Entry.Bytes;
 
-    /// <summary>Whether the catalogued model includes every file of the given local model.</summary>
+    /// <summary>
+    /// Whether the catalogued model includes every file of the given local model. A commit of the same repository is
+    /// matched by its weights, unless the local one is whole and so can be preserved too.
+    /// </summary>
     public bool Covers(DiscoveredModel model)
     {
         var (commit, entryCommit) =
@@ -31,7 +34,16 @@ internal sealed record LocallyAvailableModelFiles(
         // Ollama adds its own template and parameters to the GGUF files of a Hugging Face model.
         var skipsOllamasFiles = model.OllamaName.Length > 0 && Entry.Source.Length == 0;
         var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
-        return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
+        var isJudgedByWeights = entryCommit is not null && model.OllamaName.Length == 0
+            && model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase)
+            && !(isOtherCommit && model.IsCompleteCommit)
+            && model.Files.Where(file => file.IsWeights).ToList() is [_, ..] weights
+            && (commit == entryCommit || weights.TrueForAll(file => file.Sha256.Length > 0));
+        var paths = Content.Manifest.Files.Select(file => file.Path).ToHashSet();
+        // A small file that a selection lacks, such as the tokenizer, is not preserved yet.
+        bool MayDiffer(DiscoveredModelFile file) => isJudgedByWeights && !file.IsWeights
+            && (paths.Contains(file.Path) || Entry.Completeness == ModelFileSetCompleteness.Commit);
+        return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0 && !MayDiffer(file))
             .Where(file => !skipsOllamasFiles || !OllamaCacheReader.IsMetadata(file))
             .All(file => file.Sha256.Length == 0 ? !needsHashes && Files.ContainsKey(file.Path)
                 : isOtherCommit ? Files.GetValueOrDefault(file.Path)?.Sha256 == file.Sha256

@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
+using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -41,19 +43,22 @@ internal static class ModelFolderReader
                 return found with { Missing = broken, HasWeights = true };
             var plan = AddModelPlan.Create(new AddModelRequest(path, new AddOptions()), cancellation);
             var inspection = ModelInspector.Inspect(plan.Scan, cancellation);
-            return found with
+            found = found with
             {
                 Revision = plan.Revision,
                 IsCompleteCommit = plan.Extent == ModelFileSetCompleteness.Commit,
                 PrivateReason = ExplainPrivate(plan),
                 Licence = plan.Licence,
                 Files = [.. plan.Scan.Files.Select(Describe)],
+                Edited = [.. plan.Scan.Files.Where(file => plan.Revision.Length > 0 && IsEdited(file))
+                    .Select(file => file.Path)],
                 Missing =
                     [.. inspection.MissingShards.Union(
                         HubCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
                 HasWeights = inspection.WeightMetadata.ShardsExpected > 0,
                 Problem = inspection.Errors.IsEmpty ? "" : $"broken: {inspection.Errors[0]}",
             };
+            return found.HasWeights ? found.Without(file => found.Edited.Contains(file.Path)) : found;
 
             string DescribeUnfinished(string unfinished) =>
                 HubCommitFileList.Load(source.Path, source.Commit)?.FindPath(
@@ -66,10 +71,25 @@ internal static class ModelFolderReader
         }
     }
 
-    private static DiscoveredModelFile Describe(ScannedFile file) => new(
-        file.Path, file.FullPath, file.Bytes, file.Bytes <= MaxHashedBytes
-            ? Hash256.Compute(BoundedFileReader.ReadStart(file.FullPath)).ToString()
-            : file.Checksums is [{ IsAdvisory: false, Hex.Length: 2 * Hash256.Size } known, ..] ? known.Hex : "");
+    private static DiscoveredModelFile Describe(ScannedFile file)
+    {
+        var sha256 =
+            file.Checksums is [{ IsAdvisory: false, Hex.Length: 2 * Hash256.Size } known, ..] ? known.Hex : "";
+        // The recorded hash tells which model damaged weights belong to. They are verified before they are shared.
+        var isKnown = sha256.Length > 0 && WeightFiles.IsWeights(file.Path, file.Bytes);
+        if (!isKnown && file.Bytes <= MaxHashedBytes)
+            sha256 = Hash256.Compute(BoundedFileReader.ReadStart(file.FullPath)).ToString();
+        return new(file.Path, file.FullPath, file.Bytes, sha256);
+    }
+
+    private static bool IsEdited(ScannedFile file)
+    {
+        if (file.Bytes > CommitAttachment.MaxFileBytes || WeightFiles.IsWeights(file.Path, file.Bytes)) return false;
+        var bytes = BoundedFileReader.ReadStart(file.FullPath, (int)file.Bytes);
+        using var verifier = new ChecksumVerifier(file);
+        verifier.Append(bytes);
+        return verifier.Finish(Hash256.Compute(bytes)).Any(checksum => !checksum.IsAdvisory);
+    }
 
     private static ImmutableArray<string> ListBrokenLinks(string path) => !Directory.Exists(path) ? [] :
     [

@@ -5,6 +5,7 @@ using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
@@ -12,7 +13,8 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Adopt;
 
 /// <summary>Fetches the files that a cache lacks, without waiting for sources that are known to be absent.</summary>
-public sealed class SmallFileFetcher(ModelReaderFactory readers, SwarmHandle swarm, OriginRegistry origins, Clock clock)
+public sealed class SmallFileFetcher(
+    ModelReaderFactory readers, SwarmHandle swarm, OriginRegistry origins, StateFolder state, Clock clock)
 {
     private const UnixFileMode Mode0644 =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -30,9 +32,14 @@ public sealed class SmallFileFetcher(ModelReaderFactory readers, SwarmHandle swa
         files = files.RemoveAll(file => DiskFiles.HasHash(Path.Combine(folder, file.Path), file.Bytes, file.Sha256));
         if (files.IsEmpty) return "";
         ContentAddressedStore.RequireSpace(folder, files.Sum(file => file.Bytes), "the small files that a cache lacks");
-        foreach (var file in files.Where(file => file.Bytes == 0)) Save(content, folder, file, []);
+        // The node may have kept them from an earlier cache, whose weights are gone.
+        var kept = ModelSymlinkFolders.GetPath(state, content.Entry.ModelId);
+        HashSet<ManifestFile> wanted = [];
+        foreach (var file in files)
+            if ((DiskFiles.TryRead(Path.Combine(kept, file.Path), file.Bytes) ?? []) is var bytes
+                && Hash256.Compute(bytes) == file.Sha256) Save(content, folder, file, bytes);
+            else wanted.Add(file);
 
-        var wanted = files.Where(file => file.Bytes > 0).ToHashSet();
         var offline = content.SelectFilesIn(await GetOfflineSlicesAsync(content.Entry, cancellation), [.. wanted]);
         var asksOrigin = mayUseOrigin && origins.IsUsable(content.Entry);
         await using var reader = readers.Create(mayUseOrigin);

@@ -190,7 +190,7 @@ public sealed class RealClientTests : IAsyncLifetime
     }
 
     /// <summary>Adds the headers from which <c>hf</c> learns a large file's hash and size.</summary>
-    private static Task<bool> AddFileHeaders(HubRequest request)
+    internal static Task<bool> AddFileHeaders(HubRequest request)
     {
         if (request.Area != "resolve") return Task.FromResult(false);
         request.Response.Headers["X-Linked-Etag"] = $"\"{ToolStores.Hash(request.Content)}\"";

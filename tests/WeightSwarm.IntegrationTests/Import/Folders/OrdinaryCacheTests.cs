@@ -32,6 +32,9 @@ public sealed class OrdinaryCacheTests
 
         var slices = await Swarm.CountSlicesAsync(swarm[1]);
         await File.WriteAllTextAsync(kept.Single(file => file.Name == Card).FullName, "damaged");
+        await swarm[1].WaitForLogAsync("serves its own copies");
+        var standby = Directory.GetFiles(Path.Combine(swarm[1].State, "adopted"), Card, SearchOption.AllDirectories);
+        await File.WriteAllTextAsync(Assert.Single(standby), "damaged");
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) < slices, "the damage to be seen");
         await AdoptAsync(swarm, 1);
         await swarm[0].KillAsync();
