@@ -107,7 +107,15 @@ internal static class CliCommandFactory
     {
         var command = registration.Create(commandLine);
         if (registration.Alias is { } alias) command.Aliases.Add(alias);
+        AcceptAmericanSpelling(command);
         return command;
+    }
+
+    private static void AcceptAmericanSpelling(Command command)
+    {
+        foreach (var option in command.Options.Where(one => one.Name.Contains("licence", StringComparison.Ordinal)))
+            option.Aliases.Add(option.Name.Replace("licence", "license", StringComparison.Ordinal));
+        foreach (var subcommand in command.Subcommands) AcceptAmericanSpelling(subcommand);
     }
 
     private sealed record Registration(string Name, Func<CommandLine, Command> Create, string? Alias = null)

@@ -67,7 +67,6 @@ internal static class AddCommand
             "--name", "ORG/MODEL", "Model name, also for a torrent (default: inferred from the folder)");
         var licence = Syntax.TextOrEmpty(
             "--licence", "SPDX", "Licence, such as Apache-2.0 or LicenseRef-Llama (default: from the model card)");
-        licence.Aliases.Add("--license");
         var revision = Syntax.TextOrEmpty(
             "--revision", "R", "Model revision (default: inferred from the folder, or a hash of the files)");
         var (copies, hub, dryRun, yes) = CreateSharedOptions();

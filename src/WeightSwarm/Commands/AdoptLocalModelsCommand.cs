@@ -38,12 +38,8 @@ internal static class AdoptLocalModelsCommand
         var yes = Syntax.Flag(
             "--yes", "Share without asking for confirmation; if no MODEL is given, share every model that needs " +
             "more copies and is known to be public", alias: "-y");
-        var licence = new Option<string>("--licence", "--license")
-        {
-            Description = "Licence to use if neither the model card nor the files specify one",
-            HelpName = "SPDX",
-            DefaultValueFactory = _ => "",
-        };
+        var licence = Syntax.TextOrEmpty(
+            "--licence", "SPDX", "Licence to use if neither the model card nor the files specify one");
         var command = new GuidedCommand("adopt", "Find models stored by other programs and share them in place", Guide)
         {
             models, scan, yes, licence,

@@ -55,7 +55,6 @@ internal static class FollowCommand
         var licence = Syntax.Repeated(
             "--licence", "GLOB", "Accept only these licences, such as 'llama*'; may be repeated; 'default' means the " +
             "permissive ones, such as MIT and Apache-2.0");
-        licence.Aliases.Add("--license");
         licence.CompletionSources.Add("default");
         var exclude = Syntax.Repeated("--exclude", "GLOB", "Skip matching names, such as '*-GGUF'; may be repeated");
         var (copies, hub, dryRun, yes) = AddCommand.CreateSharedOptions();

@@ -1,3 +1,4 @@
+using System.CommandLine.Parsing;
 using WeightSwarm.Cli;
 
 namespace WeightSwarm.Tests.Cli;
@@ -24,6 +25,16 @@ public sealed class CliCommandFactoryTests
     [Fact]
     public void SeveralCommandNames_CreateEachCommandOnce() =>
         Assert.Equal(["restore", "ls"], CreateNames("restore", "get", "--json", "list", "ls"));
+
+    [Theory]
+    [InlineData("add", "org/m")]
+    [InlineData("adopt")]
+    [InlineData("decline")]
+    [InlineData("follow", "org")]
+    public void LicenceOption_HasBothSpellings(params string[] args) =>
+        Assert.Contains(
+            _commandLine.Root.Parse([.. args, "--license", "MIT"]).CommandResult.Children.OfType<OptionResult>(),
+            result => result is { Option.Name: "--licence", Tokens: [{ Value: "MIT" }] });
 
     private IEnumerable<string> CreateNames(params string[] args) =>
         CliCommandFactory.CreateNamed(_commandLine, args).Select(command => command.Name);
