@@ -62,7 +62,7 @@ internal static class AddCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var from = Syntax.TextOrEmpty(
-            "--from", "FILE", "Read Hugging Face models from FILE, one per line; '#' starts a comment");
+            "--from", "FILE", "Read up to 10,000 Hugging Face models from FILE, one per line; '#' starts a comment");
         var name = Syntax.TextOrEmpty(
             "--name", "ORG/MODEL", "Model name, also for a torrent (default: inferred from the folder)");
         var licence = Syntax.TextOrEmpty(

@@ -14,16 +14,21 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
 internal static class HubAddRunner
 {
+    // Each model costs several requests to the hub before the first one is added.
+    private const int MaxModels = 10_000, MaxListChars = 2 << 20;
+
     private sealed record ModelAddOutcome(AddResult? Result, CommandException? Problem);
 
     /// <summary>
     /// Returns the arguments of <c>add</c> followed by the lines of the list file (empty path for none), without
-    /// duplicates. Throws if there is nothing to add or the file cannot be read.
+    /// duplicates. Throws if there are no models or more than 10,000, or the file is unreadable or exceeds 2 MiB.
     /// </summary>
     public static string[] MergeListFile(string[] arguments, string file)
     {
-        string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];
-        if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
+        string[] all = [.. arguments.Union(file.Length > 0 ? ReadListFile(file) : []).Take(MaxModels + 1)];
+        if (all.Length > MaxModels)
+            throw CommandException.Usage("one command adds at most 10,000 models; split the list");
+        if (all.Length > 0) return all;
         throw CommandException.Usage(
             file.Length > 0 ? $"'{file}' lists no models: write one ORG/MODEL per line"
                 : "nothing to add: specify ORG/MODEL, a PATH, or --from FILE with one model per line; see " +
@@ -113,8 +118,8 @@ internal static class HubAddRunner
     {
         try
         {
-            var text = BoundedFileReader.ReadText(file, maxChars: 16 << 20, mayWait: true)
-                ?? throw new IOException("it is larger than 16 MiB; specify a text file with one model per line");
+            var text = BoundedFileReader.ReadText(file, MaxListChars, mayWait: true) ?? throw new IOException(
+                "it is larger than 2 MiB; specify a text file with at most 10,000 models, one per line");
             return text.Split('\n', '\r').Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -66,6 +66,19 @@ public class AddTests
         Assert.Empty(requests);
     }
 
+    [Theory]
+    [InlineData(10_001)]
+    [InlineData(1_000_000)]
+    public async Task Add_ListBeyondTheLimit_IsRefusedBeforeAnyRequest(int lines)
+    {
+        using var temp = new WeightSwarm.Tests.Import.Add.TempFolder();
+        await File.WriteAllLinesAsync(temp.Path("list"), Enumerable.Range(0, lines).Select(line => $"org/m{line}"));
+        var (result, requests) = await RunAsync(null, [Preview], "add", "--from", temp.Path("list"));
+        Assert.Equal(2, result.Code);
+        Assert.Contains("at most 10,000 models", result.Error, StringComparison.Ordinal);
+        Assert.Empty(requests);
+    }
+
     [Fact]
     public async Task Add_ModelAlreadyHeld_DoesNotPrompt()
     {
