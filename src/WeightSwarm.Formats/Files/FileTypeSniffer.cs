@@ -62,7 +62,8 @@ public static class FileTypeSniffer
     public static CompressionFormat DetectCompression(ReadOnlySpan<byte> head)
     {
         if (head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 8])) return CompressionFormat.Gzip;
-        if (head.Length > 1 && head[0] == 0x78 && (head[0] << 8 | head[1]) % 31 == 0) return CompressionFormat.Zlib;
+        // The other valid headers announce a preset dictionary, which no loader supplies.
+        if (head is [0x78, 0x01 or 0x5E or 0x9C or 0xDA, ..]) return CompressionFormat.Zlib;
         return head.StartsWith("BZh"u8) || head.StartsWith((ReadOnlySpan<byte>)[0xFD, .. "7zXZ"u8])
             || head.StartsWith((ReadOnlySpan<byte>)[0x5D, 0, 0])
             || head.StartsWith((ReadOnlySpan<byte>)[.. "7z"u8, 0xBC])

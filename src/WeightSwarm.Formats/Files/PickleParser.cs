@@ -25,6 +25,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private bool _betweenPickles;
     private bool _hasFrame;
     private bool _hasMemo;
+    private bool _hasValidPickle;
 
     // torch.serialization.MAGIC_NUMBER
     private static readonly BigInteger _torchMagic =
@@ -37,10 +38,10 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     public bool HasImport => _stack.HasImport;
 
     /// <summary>
-    /// Whether the data has a feature that picklers write and raw numbers rarely match by chance: a complete pickle, a
+    /// Whether the data has a feature that picklers write and raw numbers rarely match by chance: a valid pickle, a
     /// first frame of plausible size, a memo that starts at 0, or an import.
     /// </summary>
-    public bool IsLikelyPickle => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _stack.HasImport;
+    public bool IsLikelyPickle => _hasValidPickle || _isTorch || _hasFrame || _hasMemo || _stack.HasImport;
 
     /// <summary>Whether parsing stopped at raw array data embedded by joblib, leaving the rest unchecked.</summary>
     public bool EndsAtArray => _stack.IsAtArray;
@@ -113,6 +114,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         if (opcode != PickleOpcode.Stop) return 1;
         _stack.Reset();
         _pickles++;
+        _hasValidPickle |= !_stack.HasUnderflowed;
         _betweenPickles = true;
         if (_isTorch && _pickles == TorchPickleCount) FinishTorchFile();
         return 1;
@@ -168,14 +170,16 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         count = Math.Min(count, 1UL << 60);
         if (count > MaxTextBytes)
         {
+            var headBytes = PickleOpcode.IsText(opcode) ? MaxTextBytes : 0;
+            if (rest.Length < size + headBytes) return 0;
             skip = (long)count;
-            OnText(opcode, null);
+            OnText(opcode, null, rest.Slice(size, headBytes));
             return 1 + size;
         }
         if (rest.Length < size + (int)count) return 0;
         var bytes = rest.Slice(size, (int)count);
         if (opcode is PickleOpcode.Long1 or PickleOpcode.Long4) OnNumber(new BigInteger(bytes));
-        else OnText(opcode, Encoding.UTF8.GetString(bytes));
+        else OnText(opcode, Encoding.UTF8.GetString(bytes), bytes);
         return 1 + size + (int)count;
     }
 
@@ -195,7 +199,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         else if (opcode is PickleOpcode.Int or PickleOpcode.Long
             && BigInteger.TryParse(Encoding.Latin1.GetString(line[..Math.Min(line.Length, MaxTextBytes)]).TrimEnd('L'),
                 NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)) OnNumber(number);
-        else OnText(opcode, DecodeLiteral(opcode, line));
+        else OnText(opcode, DecodeLiteral(opcode, line), line);
         return 2 + first;
     }
 
@@ -206,9 +210,14 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         else _stack.PushOther();
     }
 
-    private void OnText(byte opcode, string? text)
+    /// <summary>
+    /// Pushes an argument. If its <paramref name="text"/> was not decoded, its <paramref name="bytes"/> tell whether it
+    /// may hide the name of an import: no escape or further text makes an unprintable byte part of one.
+    /// </summary>
+    private void OnText(byte opcode, string? text, ReadOnlySpan<byte> bytes)
     {
-        if (PickleOpcode.IsText(opcode)) _stack.PushText(text);
+        var isTracked = text is not null || !bytes.ContainsAnyExceptInRange((byte)'!', (byte)'~');
+        if (PickleOpcode.IsText(opcode) && isTracked) _stack.PushText(text);
         else _stack.PushOther();
     }
 

@@ -39,6 +39,8 @@ internal sealed class PickleStackSimulator
     /// is plausible if its name is printable ASCII, or is a string whose value could not be determined.
     /// </summary>
     public bool HasImport { get; private set; }
+    /// <summary>Whether an opcode lacked its operands while the analysis was reliable. Python stops there.</summary>
+    public bool HasUnderflowed { get; private set; }
     /// <summary>
     /// Size in bytes of the tensor data that follows the pickles in a legacy PyTorch file; 0 if none.
     /// </summary>
@@ -131,6 +133,12 @@ internal sealed class PickleStackSimulator
     /// <summary>Records that the analysis is unreliable from this point on.</summary>
     public void FailAnalysis(string reason) => AnalysisFailure ??= reason;
 
+    private void Underflow(string reason)
+    {
+        HasUnderflowed |= AnalysisFailure is null;
+        FailAnalysis(reason);
+    }
+
     private void OnStackGlobal()
     {
         var marked = _marks.TryPeek(out var height) ? height : 0;
@@ -215,7 +223,7 @@ internal sealed class PickleStackSimulator
     private void Drop(int count)
     {
         var available = _stack.Count - (_marks.TryPeek(out var height) ? height : 0);
-        if (available < count) FailAnalysis("it pops more items than its stack holds");
+        if (available < count) Underflow("it pops more items than its stack holds");
         count = Math.Min(count, available);
         _stack.RemoveRange(_stack.Count - count, count);
     }
@@ -223,6 +231,6 @@ internal sealed class PickleStackSimulator
     private void PopMark()
     {
         if (_marks.TryPop(out var height)) _stack.RemoveRange(height, _stack.Count - height);
-        else FailAnalysis("it has an opcode that lacks its preceding MARK opcode");
+        else Underflow("it has an opcode that lacks its preceding MARK opcode");
     }
 }

@@ -12,11 +12,14 @@ namespace WeightSwarm.Import.Add.Formats;
 internal sealed class CompressedFileInspector(string path, FileRangeReader bytes, CancellationToken cancellation)
 {
     private const long MaxInflated = 256 << 20;
+    private const int ProbeBytes = 256;
 
     /// <summary>Inspects the file, given its first bytes and whether its name indicates a pickle.</summary>
     public FileInspectionResult Inspect(ReadOnlySpan<byte> head, bool isPickled)
     {
         var compression = FileTypeSniffer.DetectCompression(head);
+        if (compression == CompressionFormat.Zlib && !StartsToInflate())
+            return CreateResult(false, [UnknownContentWarning.Create(path, "has an unrecognised format")]);
         var inner = new LeadingBytesParser(path);
         if (compression == CompressionFormat.Other || !Run(compression, inner))
             return CreateResult(
@@ -34,6 +37,21 @@ internal sealed class CompressedFileInspector(string path, FileRangeReader bytes
             ? CreateResult(isPickled, [])
             : CreateResult(
                 isPickled, [UnknownContentWarning.Create(path, "is compressed, and its content was not inspected")]);
+    }
+
+    // Raw numbers often match zlib's signature of two bytes. They fail at once, so a loader gets nothing from them.
+    private bool StartsToInflate()
+    {
+        using var packed = new FileRangeStream(bytes);
+        using var stream = new ZLibStream(packed, CompressionMode.Decompress);
+        try
+        {
+            return stream.ReadAtLeast(new byte[ProbeBytes], ProbeBytes, throwOnEndOfStream: false) > 0;
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
     }
 
     private bool Run(CompressionFormat compression, StreamingFileParser parser)

@@ -15,7 +15,8 @@ internal sealed class ModelFileInspector(
 {
     private const long KerasSearchBytes = 1 << 20;
     private const int MaxArchiveDepth = 3;
-    // Data that parses as a pickle for this long without ending is reported as dangerous without reading further.
+    // Data that parses as a pickle for this long is reported as dangerous without reading further. Skipped values do
+    // not count, because raw numbers often resemble the length of a large one.
     private const long MaxGuessedBytes = 64 << 20;
 
     private readonly List<FileSafetyWarning> _hazards = [];
@@ -162,12 +163,11 @@ internal sealed class ModelFileInspector(
     private FileInspectionResult InspectPickle(ModelFileKind kind, ReadOnlySpan<byte> head)
     {
         var parser = new PickleParser(path, bytes.Length);
-        StreamingParserRunner.Run(
+        var hasEnded = StreamingParserRunner.Run(
             bytes, parser, kind == ModelFileKind.Pickle ? bytes.Length : MaxGuessedBytes, cancellation);
         // Without the leading PROTO opcode, treat it as a pickle only if it names an import: raw numbers can resemble a
         // pickle for a while. What follows the import is irrelevant, because a loader has run it by then.
-        var isPickle = kind == ModelFileKind.Pickle ? parser.Error is null || parser.IsLikelyPickle
-            : parser.HasImport || parser.Offset >= MaxGuessedBytes;
+        var isPickle = kind == ModelFileKind.Pickle ? parser.IsLikelyPickle : parser.HasImport || !hasEnded;
         if (isPickle)
             return CreateResult([.. PickleSafetyWarnings.List(path, parser)]) with
             {

@@ -10,27 +10,32 @@ internal static class StreamingParserRunner
     private const int FirstBytes = 16 << 10, ChunkBytes = 256 << 10;
 
     /// <summary>
-    /// Passes file data to a parser, starting at the parser's current offset, until it is done or reaches
-    /// <paramref name="end"/> or the end of the file. Cancellation is checked after each chunk.
+    /// Passes file data to a parser, starting at the parser's current offset, until it is done or the file ends.
+    /// Returns false if the parser needed more than <paramref name="maxBytes"/>, not counting what it skipped.
+    /// Cancellation is checked after each chunk.
     /// </summary>
-    public static void Run(FileRangeReader bytes, StreamingFileParser parser, long end, CancellationToken cancellation)
+    public static bool Run(
+        FileRangeReader bytes, StreamingFileParser parser, long maxBytes, CancellationToken cancellation)
     {
-        var buffer = new byte[(int)Math.Clamp(end - parser.Offset, 1, FirstBytes)];
+        var buffer = new byte[(int)Math.Clamp(bytes.Length - parser.Offset, 1, FirstBytes)];
         while (!parser.IsDone)
         {
             cancellation.ThrowIfCancellationRequested();
-            var left = end - parser.Offset;
+            var left = Math.Min(maxBytes, bytes.Length - parser.Offset);
             var read = left <= 0
                 ? 0
                 : bytes.Read(buffer.AsSpan(0, (int)Math.Min(left, buffer.Length)), parser.Offset);
             if (read == 0)
             {
+                var isCutOff = maxBytes == 0 && parser.Offset < bytes.Length;
                 parser.End();
-                return;
+                return !isCutOff;
             }
+            maxBytes -= read;
             parser.Feed(buffer.AsSpan(0, read));
             if (buffer.Length < ChunkBytes && left > buffer.Length) buffer = new byte[Math.Min(left, ChunkBytes)];
         }
+        return true;
     }
 
     /// <summary>

@@ -57,6 +57,91 @@ public sealed class FileSafetyWarningTests : IDisposable
     }
 
     [Fact]
+    public void RawTensors_AreNeverPickles()
+    {
+        const int Seed = 7, Files = 20_000;
+        var (random, data) = (new Random(Seed), new byte[1500]);
+        for (var i = 0; i < Files; i++)
+        {
+            random.NextBytes(data);
+            // The bytes of 4-bit weights cluster around 0x77, where most pickle opcodes are.
+            if (i % 2 == 0)
+                for (var at = 0; at < data.Length; at++)
+                    data[at] = (byte)(NextNibble() << 4 | NextNibble());
+            var file = ModelInspector.InspectRemote("params_shard_0.bin", data.Length, data);
+            Assert.True(
+                file is { Error: null, Hazards: [{ Label: ModelSafetyLabels.Unknown }] },
+                $"seed {Seed}, file {i}: {file.Error} {string.Join(", ", file.Hazards)}");
+        }
+
+        int NextNibble() => random.Next(8) + random.Next(8);
+    }
+
+    [Fact]
+    public void RawTensors_ThatResembleAPickleForLonger_AreUnknown()
+    {
+        byte[] text = [0x8C, 200, .. _numbers[..200]];
+        byte[][] starts = [[.. text, .. text, 0x93], [0x80, 4, .. "R."u8], [0x78, 0x9C, 0xFF], [0x78, 0xBB]];
+        foreach (var start in starts)
+        {
+            WriteFile("params_shard_0.bin", [.. start, 0xFF, .. _numbers]);
+            AssertLabels([ModelSafetyLabels.Unknown]);
+        }
+    }
+
+    [Fact]
+    public void MaliciousPickles_AreFoundInEveryProtocol_WhateverFollowsTheCall()
+    {
+        const int Seed = 11, Files = 3000;
+        var (random, longName) = (new Random(Seed), string.Concat(Enumerable.Repeat("path.os.", 20)) + "system");
+        byte[][] calls =
+        [
+            WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR"),
+            WeightBytes.Pickle("(S'id'\nios\nsystem\n"),
+            WeightBytes.Pickle("(cposix\nsystem\nq", 0, "U", 2, "ido"),
+            WeightBytes.Pickle(0x8C, 2, "os", 0x94, 0x8C, 6, "system", 0x94, 0x93, 0x8C, 2, "id", 0x85, "R"),
+            WeightBytes.Pickle("V\\u006fs\nVsystem\n", 0x93, "(Vid\ntR"),
+            WeightBytes.Pickle(0x8C, 2, "os", 0x8C, longName.Length, longName, 0x93, "(Vid\ntR"),
+        ];
+        for (var i = 0; i < Files; i++)
+        {
+            // Protocols 0 and 1 have no PROTO opcode.
+            var protocol = (byte)random.Next(6);
+            byte[] start = protocol < 2 ? [] : [0x80, protocol];
+            var (padding, rest) = (NextBytes(random.Next(40_000)), NextBytes(random.Next(3) * random.Next(50)));
+            byte[] data =
+            [
+                .. start, (byte)'T', .. BitConverter.GetBytes(padding.Length), .. padding, (byte)'0',
+                .. calls[i % calls.Length], .. rest,
+            ];
+            Assert.True(
+                ModelInspector.InspectRemote("model.bin", data.Length, data).Hazards
+                    .Any(hazard => hazard.Label == ModelSafetyLabels.DangerousPickle),
+                $"seed {Seed}, file {i}");
+        }
+
+        byte[] NextBytes(int count)
+        {
+            var bytes = new byte[count];
+            random.NextBytes(bytes);
+            return bytes;
+        }
+    }
+
+    [Fact]
+    public void ImportAfterAHugeValue_IsNamed()
+    {
+        const int ValueBytes = 100 << 20;
+        using (var file = File.Create(_folder.Path("model.bin")))
+        {
+            file.Write([(byte)'T', .. BitConverter.GetBytes(ValueBytes)]);
+            file.Position += ValueBytes;
+            file.Write(_maliciousPickle);
+        }
+        Assert.Contains(Inspect().Hazards, hazard => hazard.Reason.EndsWith("os.system", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void ArraysOfObjects_ArePickles()
     {
         WriteFile("w.npy", Npy("|O", WeightBytes.TorchPickle()));
