@@ -79,6 +79,11 @@ public sealed class HubModelReader(HubClient client, HubModelReference target, b
                 e.Code == ErrorCode.NoSuchModel ? $"{target.Hub} has no such model"
                     : $"the search for a model of that name failed ({e.Message})");
         }
+        catch (CommandException e) when (target.FileLink is { } link
+            && e.Code is ErrorCode.NoSuchModel or ErrorCode.Refused or ErrorCode.HubUnreachable)
+        {
+            throw target.CreateFileLinkError(link, e);
+        }
     }
 
     private async Task<ImmutableArray<(GitRef Ref, string Commit)>> TryReadRefsAsync(

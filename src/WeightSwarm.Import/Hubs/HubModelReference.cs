@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -30,6 +31,9 @@ public sealed record HubModelReference(HubServerUrl Hub, string Model, string Re
 
     /// <summary>Whether the name is a single word, so that the user may have meant a local path.</summary>
     internal bool MayBePath { get; init; }
+
+    /// <summary>The user's URL if it looks like a file on a server that is not known to be a hub; else null.</summary>
+    internal Uri? FileLink { get; init; }
 
     /// <summary>
     /// Whether the user's access token may be sent to this server: true for Hugging Face, HF_ENDPOINT and the value of
@@ -97,6 +101,7 @@ public sealed record HubModelReference(HubServerUrl Hub, string Model, string Re
             Path = address.Path,
             Tag = tag,
             MayBePath = mayBePath,
+            FileLink = hubOption.Length > 0 || isUsual ? null : FindFileLink(model, address),
             IsTrusted = hubOption.Length > 0 || isUsual,
             MustAskForToken = !isUsual,
         };
@@ -106,6 +111,23 @@ public sealed record HubModelReference(HubServerUrl Hub, string Model, string Re
     internal static CommandException CreateNoPathError(string word, string reason) => new(
         ErrorCode.NoSuchPath,
         $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
+
+    /// <summary>
+    /// Explains a failed lookup of a <see cref="FileLink"/>. The link itself was not requested, so it may well work.
+    /// </summary>
+    internal CommandException CreateFileLinkError(Uri link, CommandException lookup)
+    {
+        var file = ShellQuoting.Quote($"./{link.Segments[^1]}");
+        var name = ModelName.Parse(Model, out _) is null ? $"{link.Host}/{Model.Split('/')[^1]}" : Model;
+        var finding = lookup.Code == ErrorCode.NoSuchModel
+            ? $"'add' downloads only from Hugging Face repositories, and found none named {Model} on {Hub}"
+            : lookup.Message;
+        return new(
+            lookup.Code,
+            $"{finding}; if the link leads to a file, download it with " +
+            $"`curl -fLo {file} {ShellQuoting.Quote(link.AbsoluteUri)}`, and then run " +
+            $"`weightswarm add {file} --name {ShellQuoting.Quote(name)}`, with --licence if the file states none");
+    }
 
     /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
     /// <exception cref="CommandException">A different revision is already set.</exception>
@@ -143,6 +165,18 @@ public sealed record HubModelReference(HubServerUrl Hub, string Model, string Re
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             && !_publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
             ? ParseHub(page.GetLeftPart(UriPartial.Authority), "the URL's server") : null;
+
+    private static Uri? FindFileLink(string model, ModelReference address)
+    {
+        if (!Uri.TryCreate(model, UriKind.Absolute, out var link) || FromPageUrl(model) is null) return null;
+        var path = link.AbsolutePath;
+        // Only hubs have such URLs.
+        if (path.EndsWith('/') || path.Contains("/resolve/", StringComparison.Ordinal)) return null;
+        // A repository's page is at most /datasets/ORG/NAME, unless it names a revision.
+        var isBeyondPage = address.Revision.Length == 0 && path.Count(c => c == '/') > 3;
+        return isBeyondPage || ModelFileNames.IsWeightsName(path) || ModelFileNames.GetExtension(path) == ".torrent"
+            ? link : null;
+    }
 
     private static HubServerUrl ParseHub(string url, string source)
     {

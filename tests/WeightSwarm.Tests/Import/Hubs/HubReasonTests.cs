@@ -85,6 +85,31 @@ public sealed class HubReasonTests(RefusingHub hub) : IClassFixture<RefusingHub>
     }
 
     [Theory]
+    [InlineData("lab/tool/releases/download/v1/x4.pth", 404, "./x4.pth --name lab/tool")]
+    [InlineData("models/lab/m/m.torrent", 403, "./m.torrent --name lab/m")]
+    [InlineData("x4.pth", 404, "./x4.pth --name 127.0.0.1/x4.pth")]
+    [InlineData("lab/m", 404, null)]
+    [InlineData("lab/m/resolve/main/x4.pth", 404, null)]
+    public async Task LinkToAFile_IsNotCalledRemoved(string path, int status, string? arguments)
+    {
+        hub.Server.Misbehave = request =>
+        {
+            request.Response.StatusCode = status;
+            return Task.FromResult(true);
+        };
+        var link = $"{hub.Url}/{path}";
+        using var client = hub.CreateClient();
+        var reader = new HubModelReader(client, HubModelReference.Parse(link, "", "", hub.Options, 1), hasToken: false);
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => reader.ReadAsync(CancellationToken.None));
+
+        Assert.Equal(arguments is null, error.Message.Contains("never existed", StringComparison.Ordinal));
+        if (arguments is null) return;
+        Assert.Contains($"`curl -fLo {arguments.Split(' ')[0]} {link}`", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"`weightswarm add {arguments}`", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("weightswarm drain")]
     [InlineData("sudo weightswarm drain")]
     [InlineData("Run `weightswarm drain`")]
