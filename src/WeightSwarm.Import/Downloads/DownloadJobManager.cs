@@ -137,7 +137,7 @@ public sealed partial class DownloadJobManager(
             space.Choose(plan);
             cancellation.ThrowIfCancellationRequested();
             cancellation = CancellationToken.None;
-            foreach (var earlier in replaced) await earlier.StopAsync(CreateReplacedError(plan.Job));
+            foreach (var (earlier, _) in replaced) await earlier.StopAsync(CreateReplacedError(plan.Job));
         }
 
         DownloadJob? job;
@@ -150,7 +150,7 @@ public sealed partial class DownloadJobManager(
             if (lookup is not null) Forget(lookup);
         }
         if (job.PendingPrepare is null)
-            foreach (var earlier in replaced)
+            foreach (var (earlier, _) in replaced.Where(one => one.IsCovered))
                 await DiscardReplacedAsync(earlier);
         return job;
     }
@@ -160,15 +160,19 @@ public sealed partial class DownloadJobManager(
         $"a later 'add' has replaced this download with one of {next.Model}@{next.Revision}, which continues with " +
         "the files that they share");
 
-    /// <summary>Lists the running and failed jobs that a user's new download makes pointless.</summary>
-    private List<DownloadJob> ListReplaced(DownloadPlan plan)
+    /// <summary>
+    /// Lists the running and failed jobs that a user's new download replaces. One that it does not cover stays as a
+    /// failed job, because some of the weights that it was to preserve are still missing.
+    /// </summary>
+    private List<(DownloadJob Job, bool IsCovered)> ListReplaced(DownloadPlan plan)
     {
         var isRunning = _jobs.Values.Any(job => !job.IsFinished && job.Stored.IsSame(plan.Job));
         if (isRunning || plan.Job.IsFollowed) return [];
         return
         [
-            .. takeover.List(plan).Where(earlier => earlier.IsReplaced)
-                .Select(earlier => _jobs.GetValueOrDefault(earlier.Job.Number)).OfType<DownloadJob>(),
+            .. takeover.List(plan, _jobs.Values).Where(earlier => earlier.IsReplaced).Join(
+                _jobs.Values, earlier => earlier.Job.Number, job => job.Number,
+                (earlier, job) => (job, earlier.IsCovered)),
         ];
     }
 
@@ -237,7 +241,7 @@ public sealed partial class DownloadJobManager(
         cleaner.Keep(plan.Job);
         var donation = space.Choose(plan, finished?.Donation);
         var stored = plan.Job with { Number = number, Donation = donation.Id, StartedMs = clock.Now.UnixMs };
-        foreach (var earlier in takeover.List(plan).Where(one => one.Job.IsFinished))
+        foreach (var earlier in takeover.List(plan, running: []).Where(one => one.Job.IsFinished))
             plan = plan.Then(() => TakeFiles(earlier.Job, stored));
 
         var job = new DownloadJob(stored, stored.CreateSource(plan.Access), clock.Time);

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 
@@ -60,8 +61,11 @@ internal sealed class HubRangeFetcher(
             }
             range = range with { First = range.First + received };
             if (received > 0 || error?.Kind == OriginErrorKind.Busy) progressMs = clock.Now.MonotonicMs;
+            if (error is null or { Kind: OriginErrorKind.RangeIgnored })
+                _job.FailingRanges.TryRemove((files[file].Path, range.Last), out _);
             if (error is null or { Kind: OriginErrorKind.Busy }) continue;
             if (error.Kind == OriginErrorKind.RangeIgnored) return false;
+            _job.FailingRanges[(files[file].Path, range.Last)] = true;
             if (error.IsServerWide) CheckMayRetry(files[file].Path, error, clock.Now.MonotonicMs - progressMs);
             else
             {
@@ -171,5 +175,6 @@ internal sealed class HubRangeFetcher(
     private CommandException CreateRejectedError(string path, OriginError error) => new(
         error.Kind == OriginErrorKind.Gone ? ErrorCode.Gone : ErrorCode.Refused,
         $"{_target.Hub} does not serve '{path}': {error.DetailWithReason}" + (_job.Stored.IsFollowed ? ""
-            : "; the partial download is kept; run the same 'add' to resume, or add --hub with another mirror"));
+            : "; the partial download is kept; run the same 'add' to resume, or add --hub with another mirror, or " +
+                $"--exclude {ShellQuoting.Quote($"/{path}")} to do without that file"));
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
@@ -138,6 +139,9 @@ public sealed class DownloadJob : IDisposable
         await _cancelled.CancelAsync();
         await Done.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    /// <summary>The byte ranges whose latest request to a hub failed, by file and last byte.</summary>
+    internal ConcurrentDictionary<(string Path, long Last), bool> FailingRanges { get; } = new();
 
     /// <summary>Returns a problem if the job has failed or cannot continue by itself; otherwise null.</summary>
     internal Diagnostic? Diagnose()

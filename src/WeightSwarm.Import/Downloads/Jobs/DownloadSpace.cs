@@ -64,7 +64,7 @@ public sealed class DownloadSpace(
     internal Donation? FindRoom(DownloadPlan plan, Guid? earlier = null)
     {
         var (job, present) = (plan.Job, ListPresent());
-        earlier ??= takeover.FindDonation(plan);
+        earlier ??= takeover.FindDonation(plan, UnreservedBytes.Keys);
         if (present.Find(d => d.Donation.Id == earlier || HasStarted(job, d.Donation)) is { } started)
             return started.Donation;
         var fitting =

@@ -15,8 +15,14 @@ namespace WeightSwarm.Import.Downloads.Jobs;
 /// not so for another quantisation, even if the two share a file.</param>
 internal sealed record EarlierDownload(StoredDownloadJob Job, long SharedBytes, bool IsCovered)
 {
-    /// <summary>Whether the new job makes this one pointless.</summary>
-    public bool IsReplaced => SharedBytes > 0 && IsCovered;
+    /// <summary>
+    /// Whether the new job is this one without exactly those weights that the hub fails to serve. The retries may go on
+    /// for ever, so this job must stop to hand over its other files.
+    /// </summary>
+    public bool IsStuck { get; init; }
+
+    /// <summary>Whether this job gives way to the new one.</summary>
+    public bool IsReplaced => SharedBytes > 0 && (IsCovered || IsStuck);
 }
 
 /// <summary>
@@ -26,14 +32,16 @@ internal sealed record EarlierDownload(StoredDownloadJob Job, long SharedBytes, 
 public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledger, NodeStore store)
 {
     /// <summary>Lists the downloads that a plan can take files from, the most useful first.</summary>
-    internal List<EarlierDownload> List(DownloadPlan plan)
+    /// <param name="plan">The new download.</param>
+    /// <param name="running">The running jobs, which know the files that they fail to get.</param>
+    internal List<EarlierDownload> List(DownloadPlan plan, IEnumerable<DownloadJob> running)
     {
         if (!plan.Job.MayKeepPart) return [];
         var others = jobs.List().Where(
             job => job.Model == plan.Job.Model && job.Outcome != JobOutcome.Succeeded && !job.IsSame(plan.Job));
         return
         [
-            .. others.Select(job => Compare(job, plan.Files))
+            .. others.Select(job => Compare(job, plan.Files, running.FirstOrDefault(one => one.Number == job.Number)))
                 .Where(earlier => earlier.SharedBytes > 0 || AreSuccessiveHeads(earlier.Job, plan.Job))
                 .OrderByDescending(earlier => (earlier.SharedBytes, earlier.Job.Number)),
         ];
@@ -42,9 +50,9 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
     /// <summary>
     /// Returns the donated folder of a download whose place a plan takes; null if it needs space of its own.
     /// </summary>
-    internal Guid? FindDonation(DownloadPlan plan)
+    internal Guid? FindDonation(DownloadPlan plan, IEnumerable<DownloadJob> running)
     {
-        return List(plan).Find(earlier => AreSuccessiveHeads(earlier.Job, plan.Job) || TakesMostFrom(earlier))
+        return List(plan, running).Find(earlier => AreSuccessiveHeads(earlier.Job, plan.Job) || TakesMostFrom(earlier))
             ?.Job.Donation;
 
         bool TakesMostFrom(EarlierDownload earlier) =>
@@ -87,13 +95,20 @@ public sealed class DownloadTakeover(DownloadJobStore jobs, DonationLedger ledge
         model.Files.Where(file => WeightFiles.IsWeights(file.Path, file.Bytes)).ToList() is [_, ..] weights
             ? weights : [.. model.Files.Where(file => file.Sha256.Length > 0)];
 
-    private EarlierDownload Compare(StoredDownloadJob job, IReadOnlyList<HubFile> files)
+    private EarlierDownload Compare(StoredDownloadJob job, IReadOnlyList<HubFile> files, DownloadJob? running)
     {
         if (ReadModel(job) is not { } model) return new(job, SharedBytes: 0, IsCovered: false);
         var contents = files.Select(GetContent).Where(content => content is not null).ToHashSet();
         var paths = files.Select(file => file.Path).ToHashSet();
         var isShared = SelectWeights(model).ToLookup(file => contents.Contains(GetContent(file)));
-        return new(job, isShared[true].Sum(file => file.Bytes), isShared[false].All(file => paths.Contains(file.Path)));
+        var dropped = isShared[false].Select(file => file.Path).Where(path => !paths.Contains(path)).ToHashSet();
+        var failing = running?.FailingRanges.Keys.Select(range => range.Path).ToList() ?? [];
+        return new(job, isShared[true].Sum(file => file.Bytes), IsCovered: dropped.Count == 0)
+        {
+            // A failure of a file that both jobs need suggests an outage, which is no reason to give up the others.
+            IsStuck = dropped.IsSubsetOf(failing) && !failing.Exists(paths.Contains)
+                && paths.IsSubsetOf(model.Files.Select(file => file.Path)),
+        };
     }
 
     private HubModel? ReadModel(StoredDownloadJob job)

@@ -96,6 +96,33 @@ public sealed class DownloadTakeoverTests
         (await small).Succeeded();
     }
 
+    [Fact]
+    public async Task DownloadThatRetriesABrokenFile_GivesItsOtherFilesToOneWithoutIt()
+    {
+        const string Good = "model.bin", Broken = "z.bin";
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "50MB");
+        ModelFolder.Write(swarm.At("hub"), Good, 100_000, seed: 1);
+        ModelFolder.Write(swarm.At("hub"), Broken, 100_000, seed: 2);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository(Model, swarm.At("hub")));
+        var refusals = 0;
+        hub.Misbehave = request =>
+        {
+            if (request is not { Area: "signed", Path: Broken }) return Task.FromResult(false);
+            request.Response.StatusCode = 500;
+            Interlocked.Increment(ref refusals);
+            return Task.FromResult(true);
+        };
+        var stuck = swarm[0].RunAsync("add", Model, "--hub", hub.Url);
+        await WaitForBytesAsync(swarm, 100_000);
+        await swarm.UntilAsync(() => Task.FromResult(Volatile.Read(ref refusals) > 2), "the file to be retried");
+
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--exclude", Broken);
+
+        Assert.Single(hub.Log, line => line.StartsWith($"signed {Good}", StringComparison.Ordinal));
+        (await stuck).Failed(1, "cancelled", "a later 'add' has replaced this download");
+    }
+
     private static string GetShard(int number, int shards) =>
         FormattableString.Invariant($"model-{number:00000}-of-{shards:00000}.bin");
 
