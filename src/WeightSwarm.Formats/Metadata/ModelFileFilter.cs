@@ -35,6 +35,9 @@ public sealed record ModelFileFilter
     /// <summary>Whether the daemon made the folder's symbolic links itself, so that they may lead anywhere.</summary>
     public bool FollowsAllLinks { get; init; }
 
+    /// <summary>Whether the Git LFS pointers that <see cref="UnneededPointerFinder"/> finds are left out.</summary>
+    public bool SkipsUnneededPointers { get; init; }
+
     /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 

@@ -12,6 +12,10 @@ public enum FileSkipReason
     Secret,
     /// <summary>The user excluded the file.</summary>
     Excluded,
+    /// <summary>The file is the publisher's, but a model cannot hold its name.</summary>
+    Unusable,
+    /// <summary>The file is only the Git LFS pointer to a file that the model does not need.</summary>
+    Pointer,
 }
 
 /// <summary>

@@ -82,6 +82,8 @@ public sealed record AddModelPlan(
         var filter = publisher.ApplyTo(CreateFilter(request.Options.Include, request.Options.Exclude)) with
         {
             FollowsAllLinks = provenance.FollowsAllLinks,
+            // A download's pointer is what was published, and --force preserves a folder as it is.
+            SkipsUnneededPointers = provenance.IsWrittenByOthers && !request.Options.Force,
         };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         ModelSizeLimits.Check(scan);

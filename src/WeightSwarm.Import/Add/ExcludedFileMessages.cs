@@ -11,19 +11,24 @@ public static class ExcludedFileMessages
     private const int MaxListed = 6, MaxSecretsListed = 30;
     private const string SecretsWarning = "warning: left out because they look like keys or access tokens: ";
 
-    /// <summary>
-    /// Returns one line for each reason for leaving files out: they look like keys or tokens, they match
-    /// <c>--exclude</c>, or they are skipped by default.
-    /// </summary>
+    /// <summary>Returns one line for each <see cref="FileSkipReason"/> that occurs.</summary>
     public static IEnumerable<string> Format(IReadOnlyCollection<SkippedPath> leftOut)
     {
         var secrets = leftOut.Where(item => item.Kind == FileSkipReason.Secret).ToList();
         var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
         var junk = leftOut.Where(item => item.Kind == FileSkipReason.Junk).ToList();
+        var unusable = leftOut.Where(item => item.Kind == FileSkipReason.Unusable).ToList();
+        var pointers = leftOut.Where(item => item.Kind == FileSkipReason.Pointer).ToList();
         if (secrets.Count > 0)
             yield return $"{SecretsWarning}{FormatNames(secrets, MaxSecretsListed)}; " +
                 (secrets.Find(item => LoaderFiles.MayBeLoaded(item.Path)) is { } needed
                     ? $"the model may not load without '{needed.Path}'; " : "") + "use --include PATH to add one";
+        if (unusable.Count > 0)
+            yield return "warning: left out because some disks cannot hold their names: " +
+                $"{FormatNames(unusable, MaxSecretsListed)}; check that the model loads without them";
+        if (pointers.Count > 0)
+            yield return $"left out because they are only Git LFS pointers: {FormatNames(pointers, MaxListed)}; to " +
+                "add them, run `git lfs pull` first";
         if (excluded.Count > 0) yield return $"left out by --exclude: {FormatNames(excluded, MaxListed)}";
         if (junk.Count > 0)
             yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
@@ -75,6 +80,6 @@ public static class ExcludedFileMessages
         var names = items.Take(max)
             .Select(item => item.Content.Length == 0 ? $"'{item.Path}'" : $"'{item.Path}' ({item.Content})");
         var more = items.Count > max ? $", and {items.Count - max} more" : "";
-        return string.Join(", ", names) + more;
+        return PlainText.Sanitise(string.Join(", ", names)) + more;
     }
 }

@@ -90,7 +90,9 @@ public sealed partial class DownloadJobRunner(
             if (await scheduler.RunAsync(downloader, attempt, cancellation) is not { } request) return null;
             var result = await AddAsync(downloader, attempt, request, cancellation);
             if (ExcludedFileMessages.FindSecretsWarning(result.Notes) is { } warning)
-                LogSecrets(result.Commit.ShortName, warning);
+                LogLeftOut(result.Commit.ShortName, warning);
+            if (job.Stored is HubDownloadJob { Problem: { Length: > 0 } unusable })
+                LogLeftOut(result.Commit.ShortName, unusable);
             attempt.Reservation?.Complete();
             // Only then is some of the reserved space free again.
             if (request.Provenance.IsArriving) await cleaner.DiscardAsync(job.Stored);
@@ -145,5 +147,5 @@ public sealed partial class DownloadJobRunner(
     }
 
     [LoggerMessage(2343, LogLevel.Warning, "{Model}: {Warning}")]
-    private partial void LogSecrets(string model, string warning);
+    private partial void LogLeftOut(string model, string warning);
 }

@@ -2,6 +2,8 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
@@ -52,7 +54,8 @@ internal static class CommitInspector
             await commit.ReadLicenceAsync(files, cancellation), revisions,
             known => commit.ListCataloguedAsync(known, cancellation));
         var newest = revisions.OrderByDescending(model => model.AddedMs).Take(MaxCompared).Select(model => model.Entry);
-        var head = await CompareAsync(commit, files, licence.Id, newest, cancellation);
+        var usable = HubAddPlan.Without(files, ModelFolderScanner.ListUnusable(files.Select(file => file.Path)));
+        var head = await CompareAsync(commit, usable, licence.Id, newest, cancellation);
         return Record(
             head with { InheritsLicence = licence.IsInherited, LacksWeights = !hasWeights },
             licence.Conflict.Length > 0 ? new(FollowCode.Licence, licence.Conflict) : new(FollowCode.Ready));

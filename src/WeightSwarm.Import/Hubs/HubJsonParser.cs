@@ -15,6 +15,9 @@ public static class HubJsonParser
     // 16 TiB. Even the maximum number of files of this size adds up to less than 2^63.
     private const long MaxFileBytes = 1L << 44;
 
+    // Linux's PATH_MAX.
+    private const int MaxPathChars = 4096;
+
     /// <summary>Parses a JSON response, and rejects it if any of its strings is not valid text.</summary>
     /// <exception cref="JsonException">The reply is not JSON, or has invalid UTF-8 or an unpaired
     /// surrogate.</exception>
@@ -79,7 +82,7 @@ public static class HubJsonParser
             ? time.ToUnixTimeMilliseconds() : 0;
 
     /// <summary>Reads one page of a file list.</summary>
-    /// <exception cref="CommandException">The list is malformed, or a path cannot be part of a model.</exception>
+    /// <exception cref="CommandException">The list is malformed, or a path cannot be in a repository.</exception>
     internal static ImmutableArray<HubFile> ReadFiles(JsonElement list, HubModelReference target) =>
         list.ValueKind == JsonValueKind.Array
             ? [.. list.EnumerateArray().Where(entry => ReadString(entry, "type") == "file")
@@ -106,7 +109,9 @@ public static class HubJsonParser
     private static HubFile ReadFile(JsonElement entry, HubModelReference target)
     {
         var path = ReadString(entry, "path");
-        if (ModelPath.Validate(path) is { } fault)
+        // A name that is only unusable costs just its file, when the files are selected.
+        var isInRepository = path.Length <= MaxPathChars && !path.Split('/').Any(name => name is "" or "." or "..");
+        if (!isInRepository && ModelPath.Validate(path) is { } fault)
             throw new CommandException(ErrorCode.Unsuitable, $"the file '{path}' of {target.Model} {fault}");
         var large = GetValue(entry, "lfs");
         var bytes = ReadSize(large.ValueKind == JsonValueKind.Object ? large : entry);

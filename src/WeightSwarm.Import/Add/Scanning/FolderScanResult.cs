@@ -55,10 +55,10 @@ public sealed record FolderScanResult(
     /// <summary>The symbolic links that were followed only because the user named them, with their targets.</summary>
     internal ImmutableArray<(string Path, string Target)> NamedLinks { get; init; } = [];
 
-    /// <summary>Whether the scan found all the given files. One that contains a secret counts as found.</summary>
+    /// <summary>Whether the scan found all the given files. One that no model may hold counts as found.</summary>
     internal bool HasAll(IEnumerable<string> paths) => SkippedPaths
-        .Where(item => item is { Kind: FileSkipReason.Secret, Content.Length: > 0 }).Select(item => item.Path)
-        .Concat(Files.Select(file => file.Path)).ToHashSet().IsSupersetOf(paths);
+        .Where(item => item is { Kind: FileSkipReason.Secret or FileSkipReason.Unusable, Content.Length: > 0 })
+        .Select(item => item.Path).Concat(Files.Select(file => file.Path)).ToHashSet().IsSupersetOf(paths);
 
     /// <summary>Returns a copy of the scan that selects only the given paths, where they exist.</summary>
     internal FolderScanResult WithFiles(IReadOnlySet<string> paths)

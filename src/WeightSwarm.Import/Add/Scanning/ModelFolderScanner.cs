@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Platform.Linux;
@@ -56,6 +57,13 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             .SelectMany(same => same.Select(file => new SkippedPath(file.Path, same.Key!.Value)));
         return ([.. byReason[null]], [.. skipped]);
     }
+
+    /// <summary>Lists the files of a publisher's commit whose names a model cannot hold.</summary>
+    internal static List<SkippedPath> ListUnusable(IEnumerable<string> paths) =>
+    [
+        .. UnusableNameFinder.Find(paths).Select(
+            file => new SkippedPath(file.Key, FileSkipReason.Unusable, ToPrintable(file.Value))),
+    ];
 
     private FolderScanResult ScanFolder(CancellationToken cancellation)
     {
@@ -210,10 +218,11 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private FolderScanResult BuildResult(CancellationToken cancellation)
     {
         RemoveSecrets(cancellation);
-        var stray = filter.ListStray(_files.ConvertAll(file => file.Path)).ToHashSet();
-        _leftOut.AddRange(stray.Select(path => new SkippedPath(path, FileSkipReason.Junk)));
-        _spare.AddRange(_files.Where(file => stray.Contains(file.Path)));
-        _files.RemoveAll(file => stray.Contains(file.Path));
+        var stray = filter.ListStray(_files.ConvertAll(file => file.Path));
+        LeaveOut([.. stray.Select(path => new SkippedPath(path, FileSkipReason.Junk))]);
+        if (filter.SkipsUnneededPointers) LeaveOut(ListUnneededPointers());
+        // The owner can rename their own files, but a renamed file is no longer the commit's.
+        LeaveOut(ListUnusable(_files.Where(file => file.IsFromPublisher).Select(file => file.Path)));
         _files.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _spare.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
@@ -225,6 +234,29 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             if (paths.Add(file.Path) is { } collision)
                 throw Unsuitable($"'{root}' has conflicting paths: {collision}; rename one of them");
         return new(root, [.. _files], [.. _leftOut]) { Spare = [.. _spare], NamedLinks = [.. _namedLinks] };
+    }
+
+    private List<SkippedPath> ListUnneededPointers()
+    {
+        List<(string Path, long Bytes)> pointers = [], pulled = [];
+        foreach (var file in _files)
+        {
+            var content = file.Bytes > GitObject.MaxLfsPointerBytes
+                ? [] : BoundedFileReader.ReadStart(file.FullPath, GitObject.MaxLfsPointerBytes);
+            if (UnneededPointerFinder.ReadSize(content) is { } bytes) pointers.Add((file.Path, bytes));
+            else pulled.Add((file.Path, file.Bytes));
+        }
+        return pointers.Count == 0 ? []
+            : UnneededPointerFinder.Find(pointers, pulled).ConvertAll(
+                path => new SkippedPath(path, FileSkipReason.Pointer));
+    }
+
+    private void LeaveOut(List<SkippedPath> items)
+    {
+        var paths = items.Select(item => item.Path).ToHashSet();
+        _leftOut.AddRange(items);
+        _spare.AddRange(_files.Where(file => paths.Contains(file.Path)));
+        _files.RemoveAll(file => paths.Contains(file.Path));
     }
 
     private string DescribeEmpty() => _leftOut.Count == 0

@@ -77,7 +77,9 @@ public sealed record HubAddPlan(
         get
         {
             if (IsPreserved || SharedWeights is not null) return null;
-            var job = new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Model.Bytes }
+            var warning = ExcludedFileMessages.Format(Skipped.RemoveAll(item => item.Kind != FileSkipReason.Unusable))
+                .FirstOrDefault("");
+            var job = new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Model.Bytes, Problem = warning }
                 .WithOptions(Options with { Name = $"{Name}", Revision = Revision, Licence = Licence });
             return new DownloadPlan(job, Access, Model.Files, folder => folder.Prepare(Model));
         }
@@ -90,33 +92,38 @@ public sealed record HubAddPlan(
     internal bool Includes(string path) => AddModelPlan.CreateFilter(Options.Include, []).IsIncluded(path);
 
     /// <summary>Leaves out files that contain secrets. As in a cache, the rest still counts as the revision.</summary>
-    internal HubAddPlan WithoutSecrets(IReadOnlyCollection<SkippedPath> secrets)
+    internal HubAddPlan WithoutSecrets(IReadOnlyCollection<SkippedPath> secrets) => this with
     {
-        var paths = secrets.Select(secret => secret.Path).ToHashSet();
-        return this with
-        {
-            Model = Model with { Files = Model.Files.RemoveAll(file => paths.Contains(file.Path)) },
-            Skipped = Skipped.AddRange(secrets),
-            Notes = Notes.AddRange(ExcludedFileMessages.Format(secrets)),
-        };
+        Model = Model with { Files = Without(Model.Files, secrets) },
+        Skipped = Skipped.AddRange(secrets),
+        Notes = Notes.AddRange(ExcludedFileMessages.Format(secrets)),
+    };
+
+    internal static ImmutableArray<HubFile> Without(ImmutableArray<HubFile> files, IEnumerable<SkippedPath> skipped)
+    {
+        var paths = skipped.Select(item => item.Path).ToHashSet();
+        return files.RemoveAll(file => paths.Contains(file.Path));
     }
 
     /// <summary>
     /// Selects the files and determines the name and licence. <paramref name="required"/> lists the files without which
     /// the file in the URL does not load.
     /// </summary>
-    /// <exception cref="CommandException">No files or too many are selected, or the licence is invalid.</exception>
+    /// <exception cref="CommandException">No usable files or too many are selected, or the licence is invalid.
+    /// </exception>
     internal static HubAddPlan Create(
         HubAddRequest request, HubModelReference choice, HubModel model,
         IEnumerable<string>? required = null)
     {
         var selected = SelectFiles(request, choice, model.Files, required ?? []);
-        var (kept, skipped) = ModelFolderScanner.Select(
-            selected.Select(file => (file.Path, file.Bytes)),
-            AddModelPlan.CreateFilter([], request.Options.Exclude)
-                .WithPublisherFiles(selected.Select(file => file.Path)));
-        var keptPaths = kept.Select(file => file.Path).ToHashSet();
-        var wanted = selected.RemoveAll(file => !keptPaths.Contains(file.Path));
+        var filter = AddModelPlan.CreateFilter([], request.Options.Exclude)
+            .WithPublisherFiles(selected.Select(file => file.Path));
+        var unusable = ModelFolderScanner.ListUnusable(
+            selected.Select(file => file.Path).Where(path => !filter.IsExcluded(path)));
+        var usable = Without(selected, unusable);
+        var (kept, skipped) = ModelFolderScanner.Select(usable.Select(file => (file.Path, file.Bytes)), filter);
+        var wanted = Without(usable, skipped);
+        skipped = skipped.AddRange(unusable);
         ModelSizeLimits.Check(model.Name, kept, "add it in several parts, selecting each with --files");
         List<string> notes =
         [
@@ -124,11 +131,14 @@ public sealed record HubAddPlan(
             .. FileFilterPatternCheck.WarnOfUnused(request.Options.Exclude, skipped),
             .. ExcludedFileMessages.DescribeDuplicates(kept),
         ];
-        var paths = new PathCollisionDetector();
-        foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
-            if (paths.Add(file.Path) is { } collision)
-                throw new CommandException(
-                    ErrorCode.Unsuitable, $"{model.Name} has conflicting paths: {collision}; choose one with --files");
+        if (wanted.CountBy(file => file.Path).FirstOrDefault(path => path.Value > 1).Key is { } repeated)
+            throw new CommandException(ErrorCode.Unsuitable, $"{model.Name} lists two files named '{repeated}'");
+        if (unusable.Find(file => ModelFileNames.IsWeightsName(file.Path)) is { } lost
+            && !wanted.Any(file => WeightFiles.IsWeights(file.Path, file.Bytes)))
+            throw new CommandException(
+                ErrorCode.Unsuitable,
+                $"the weights of {model.Name} are in '{PlainText.Sanitise(lost.Path)}', and {lost.Content}; download " +
+                "the model, rename that file, and add the folder");
         if (wanted.Sum(file => file.Bytes) == 0)
             throw new CommandException(
                 ErrorCode.Empty, string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
@@ -148,7 +158,8 @@ public sealed record HubAddPlan(
             notes.Add(
                 $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {selected.Length} of " +
                 $"{model.Files.Length} files; to get them all, run 'add' with just {model.Name}");
-        var revision = wanted.Length == model.Files.Length ? model.Commit
+        // No model can hold more of the commit, so as with secrets, the rest counts as the commit.
+        var revision = wanted.Length + unusable.Count == model.Files.Length ? model.Commit
             : CommitSubsetRevisionName.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HubAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : licence.Id, [.. notes])

@@ -95,7 +95,8 @@ internal sealed class HubDownloadSource(HubConnection access) : JobSource
 
     // Nobody reads the result of a rule's download, so the list of jobs shows what was left out.
     public override StoredDownloadJob Complete(StoredDownloadJob job, AddModelResult added) =>
-        job with { Problem = ExcludedFileMessages.FindSecretsWarning(added.Notes) ?? "" };
+        ExcludedFileMessages.FindSecretsWarning(added.Notes) is not { } secrets ? job
+            : job with { Problem = job.Problem.Length == 0 ? secrets : $"{job.Problem}; {secrets}" };
 
     /// <summary>Switches to the later command's server, token and proxy.</summary>
     public override RepeatEffect Repeat(StoredDownloadJob job, DownloadPlan plan, Action<StoredDownloadJob> save)

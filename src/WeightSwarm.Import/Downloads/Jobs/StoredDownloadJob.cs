@@ -57,7 +57,7 @@ public abstract record StoredDownloadJob(string Url)
     /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
     public long EndedMs { get; init; }
 
-    /// <summary>The error of a failed job, or the files that a successful one did not find or left out.</summary>
+    /// <summary>The error of a failed job, or the files that any other did not find or leaves out.</summary>
     public string Problem { get; init; } = "";
 
     /// <summary>The stable error code, for scripts.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
@@ -35,9 +36,55 @@ public class HubAddPlanTests
     public void PatternWithoutMatch_IsRejected() =>
         Assert.Equal("no-such-file", Assert.Throws<CommandException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code.ToName());
 
+    [Theory]
+    [InlineData("mmproj-F16.gguf", "mmproj-f16.gguf")]
+    [InlineData("Config.json", "config.json")]
+    [InlineData("readme.md", "")]
+    [InlineData("license", "LICENSE")]
+    [InlineData("q4/notes.txt", "Q4/m.gguf")]
+    [InlineData("m-00001-of-00002.gguf", "M-00001-of-00002.gguf M-00002-of-00002.gguf")]
+    [InlineData("Icon\r", "")]
+    [InlineData("images\\chart.png", "")]
+    public void UnusableName_CostsOnlyItsFile_InAnyOrder(string unusable, string kept)
+    {
+        var others = kept.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        HubAddPlan[] plans = [CreatePlan([], [unusable, .. others]), CreatePlan([], [.. others, unusable])];
+        foreach (var plan in plans)
+        {
+            Assert.Equal(GetPaths(CreatePlan([], others)), GetPaths(plan));
+            Assert.Equal((Commit, unusable), (plan.Revision, Assert.Single(plan.Skipped).Path));
+            var warning = Assert.Single(plan.Notes);
+            Assert.Contains($"'{unusable.TrimEnd()}", warning, StringComparison.Ordinal);
+            Assert.Equal(warning, plan.Download!.Job.Problem);
+        }
+    }
+
     [Fact]
-    public void NamesDifferingOnlyInCase_AreRejected() => Assert.Equal(
-        "unsuitable", Assert.Throws<CommandException>(() => CreatePlan([], "a/M-q4.gguf")).Code.ToName());
+    public void OtherSpelling_CanBeSelected()
+    {
+        var plan = CreatePlan(["M-Q4.gguf"], "a/M-Q4.gguf");
+        Assert.Equal(["a/M-Q4.gguf"], GetPaths(plan));
+        Assert.StartsWith(Commit + "+", plan.Revision, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a\\b.gguf", "*b.gguf")]
+    [InlineData("README.md", "*.md")]
+    public void OnlyWeightsWithAnUnusableName_OrARepeatedPath_AreRejected(string path, string pattern) => Assert.Equal(
+        ErrorCode.Unsuitable, Assert.Throws<CommandException>(() => CreatePlan(["*.md", pattern], path)).Code);
+
+    [Theory]
+    [InlineData("Icon\\r", true)]
+    [InlineData("../x", false)]
+    [InlineData("/x", false)]
+    [InlineData("", false)]
+    public void Listing_IsRejectedOnlyForAPathOutsideTheRepository(string path, bool isRead)
+    {
+        using var json = JsonDocument.Parse($$"""[{"type": "file", "path": "{{path}}", "size": 1}]""");
+        var error = Record.Exception(
+            () => HubJsonParser.ReadFiles(json.RootElement, new(HubServerUrl.Public, "org/m", "")));
+        Assert.Equal(isRead ? null : ErrorCode.Unsuitable, ((CommandException?)error)?.Code);
+    }
 
     [Theory]
     [InlineData(1_000, 44L << 30, "pieces")]
