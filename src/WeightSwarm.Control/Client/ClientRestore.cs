@@ -117,7 +117,7 @@ public sealed record ClientRestore(
         }
         var result = RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
         result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Commit])[0];
-        if (source.Name is { } name) ModelReplyMapper.AddOthers(result.Model, name, warns: !IsArchive);
+        if (source.Name is { } name) ModelReplyMapper.AddOthersToRestore(result.Model, name, IsArchive);
         foreach (var commit in shelf?.OmittedCommits ?? [])
             result.Model.Warnings.Add($"the small files of its commit {commit} are unavailable, and were not archived");
         return result;

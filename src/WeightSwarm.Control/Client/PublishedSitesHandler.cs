@@ -175,7 +175,7 @@ public sealed class PublishedSitesHandler : IDisposable
                 var found = await site.ResolveAsync(name, restore.Globs, cancellation);
                 if (found.Revision is null) continue;
                 List<string> warnings = [];
-                found = await new RestoreChoice(warnings.Add, restore.IsArchive).ChooseAsync(
+                found = await new RestoreChoice(warnings.Add).ChooseAsync(
                     found, one => site.HasAttachedAsync(one, cancellation), "its page on the site lists its files");
                 matches.Add(new SiteMatch(site, found.Commit!, found, warnings));
             }

@@ -28,7 +28,7 @@ public sealed class RestoreFromDisksHandler(
     public async Task<RestoreResult> RunAsync(ClientRestore restore)
     {
         var (restorer, name) = await OfflineDiskRestorer.OpenAsync(
-            restore.Request.Model, restore.Globs, _models, disks, restore.Report, new(warn, restore.IsArchive));
+            restore.Request.Model, restore.Globs, _models, disks, restore.Report, new(warn));
         if (!restore.Request.Verify) restorer.CheckOutsideSources(restore.Request.Folder);
         var source = new RestoreSource(
             restorer.Content, restorer.ReadProof(), AssembleAsync, restorer.ReadAttachedAsync)

@@ -75,12 +75,14 @@ public sealed class StreamingRestoreClient
                 DaemonUser = daemonUser,
             });
         var proof = _offer.Proof.IsEmpty ? null : _offer.Proof.ToByteArray();
+        // A pattern may match only in another selection.
+        var requiresGlobs = !restore.Globs.IsEmpty && _offer.Model.OtherSelections.Count == 0;
         return restore.RunAsync(new RestoreSource(_content, proof, FetchAsync, one => ReadAsync(one, restore))
         {
             Commit = _offer.Attachment == 0 ? null
                 : _content.Entry.Attachments.ElementAtOrDefault((int)_offer.Attachment - 1)
                     ?? throw ModelRestoreSource.CreateUnavailableError(_content.Entry, "the description"),
-            Globs = restore.Globs.IsEmpty ? [.. _offer.Files.Select(path => new FileGlob(path))] : restore.Globs,
+            Globs = requiresGlobs ? restore.Globs : [.. _offer.Files.Select(path => new FileGlob(path))],
             Model = _offer.Model,
             MissingProof = _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
                 : CommitProofResult.CreateUnavailable(_offer.ProofProblem),

@@ -58,7 +58,8 @@ public sealed class ModelFileLookup(
         var without = lacking.Count == 0 ? ""
             : $", without {SentenceFormatter.JoinFirst(lacking.ConvertAll(file => PlainText.Sanitise(file.Path)))}";
         choice.Warn($"{lost.ShortName} is lost; this is what survives of it as {$"{chosen.ModelId}"[..12]}{without}");
-        return name with { Commit = chosen, Revision = ModelRevision.List([chosen])[0], Others = [], Unread = "" };
+        var others = name.Others.RemoveAll(other => !other.IsSelection || other.Commit == chosen);
+        return name with { Commit = chosen, Revision = ModelRevision.List([chosen])[0], Others = others, Unread = "" };
 
         bool IsSelected(ManifestFile file) => name.Files.IsEmpty || name.Files.Any(glob => glob.Matches(file.Path));
 

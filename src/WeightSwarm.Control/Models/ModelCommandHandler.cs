@@ -29,7 +29,7 @@ public sealed class ModelCommandHandler(
         var name = await lookup.FindAsync(request.Model, cancellation);
         var reply = await ShowAsync(request, name.RequireCommit(), name.NamedCommits, cancellation);
         ModelReplyMapper.AddOthers(reply.Model, name);
-        reply.Notes.Add(ModelWarnings.ListOthers(name));
+        reply.Notes.Add(ModelWarnings.ListOthers(name.Others));
         return reply;
     }
 

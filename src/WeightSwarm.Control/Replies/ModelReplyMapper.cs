@@ -120,9 +120,21 @@ internal static class ModelReplyMapper
     }
 
     /// <summary>Adds the other entries that a name covers, with warnings unless the command acts on them too.</summary>
-    internal static void AddOthers(ModelInfo model, ResolvedName name, bool warns = true)
+    internal static void AddOthers(ModelInfo model, ResolvedName name, Predicate<CoveredCommit>? isIncluded = null)
     {
         model.AlsoCovers.Add(name.Others.Select(other => other.Commit.ExactName));
-        if (warns) model.Warnings.Add(ModelWarnings.ListOthers(name));
+        model.Warnings.Add(ModelWarnings.ListOthers(name.Others.RemoveAll(isIncluded ?? (_ => false))));
+    }
+
+    /// <summary>Like <see cref="AddOthers"/>, and lists the selections that the command goes on to restore.</summary>
+    internal static void AddOthersToRestore(ModelInfo model, ResolvedName name, bool isArchive)
+    {
+        AddOthers(model, name, other => isArchive || other.IsSelection);
+        foreach (var other in name.Others.Where(other => other.IsSelection && !isArchive))
+        {
+            var patterns = other.Files.Length > FilePatterns.MaxCount ? name.Files.Select(glob => glob.Argument)
+                : other.Files.Select(file => FileGlob.ToArgument(file.Path));
+            model.OtherSelections.Add(new SelectedFiles { Model = other.Commit.ExactName, Files = { patterns } });
+        }
     }
 }

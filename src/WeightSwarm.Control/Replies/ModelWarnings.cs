@@ -31,7 +31,9 @@ public static class ModelWarnings
     }
 
     /// <summary>Names the entries that a name covers, for a command that acts only on its commit.</summary>
-    public static IEnumerable<string> ListOthers(ResolvedName name) => name.Others.Select(other =>
-        $"the name also covers {(other.Path is { } path ? $"'{PlainText.Sanitise(path)}'" : "other files")}, not " +
-        $"included here; for that, specify {$"{other.Commit.ModelId}"[..12]} ({other.Commit.Entry.ShortName})");
+    public static IEnumerable<string> ListOthers(IEnumerable<CoveredCommit> others) =>
+        from other in others
+        let largest = other.Files.MaxBy(file => file.Bytes)
+        select $"the name also covers {(largest is null ? "other files" : $"'{PlainText.Sanitise(largest.Path)}'")}, " +
+            $"not included here; for that, specify {$"{other.Commit.ModelId}"[..12]} ({other.Commit.Entry.ShortName})";
 }

@@ -46,15 +46,19 @@ internal sealed class LocateModelFilesHandler(
         reply.OllamaLayers.AddRange(commit.Entry.OllamaLayers);
         reply.Architecture = commit.Entry.WeightMetadata?.Architecture ?? "";
         await AddFilesAsync(reply, commit, globs, hasPatterns: request.Files.Count > 0, cancellation);
+        // Only a snapshot says which files of an earlier commit belong to the name.
+        var others = name.Others.Where(other => other.IsSelection).Select(other => other.Commit)
+            .Intersect(name.Revision.Entries);
         if (request.AsDownload)
         {
             var whole = globs.IsEmpty ? name : await FindWholeAsync(name, cancellation);
             reply.Download = await new HubDownloadDescriber(library, hubs)
                 .DescribeAsync(name, whole, reply, cancellation);
-            foreach (var other in whole.Covered.Where(one => one != commit && name.Tag.Length == 0))
-                if (await TryAddOtherAsync(reply, other, globs, cancellation))
-                    name = name with { Others = name.Others.RemoveAll(one => one.Commit == other) };
+            others = whole.Covered.Where(one => one != commit && name.Tag.Length == 0);
         }
+        foreach (var other in others)
+            if (await TryAddOtherAsync(reply, other, globs, cancellation))
+                name = name with { Others = name.Others.RemoveAll(one => one.Commit == other) };
         ModelReplyMapper.AddOthers(reply.Model, name);
         return reply;
     }
@@ -63,14 +67,14 @@ internal sealed class LocateModelFilesHandler(
         LocateRequest request, Action<string> warn, CancellationToken cancellation)
     {
         var patterns = request.Files;
-        var choice = new RestoreChoice(warn, IsArchive: request.AsDownload);
+        var choice = new RestoreChoice(warn);
         try
         {
             return await fileLookup.FindAsync(request.Model, patterns, choice, cancellation);
         }
         catch (CommandException e) when (e.Code == ErrorCode.Ambiguous && request.AsDownload && patterns.Count > 0)
         {
-            // The patterns may select files of several entries, which one snapshot can hold.
+            // The patterns may select files of several commits, which one snapshot can hold.
             var whole = await fileLookup.FindAsync(request.Model, [], choice, cancellation);
             if (whole.Others.IsEmpty) throw;
             return whole with { Files = FilePatterns.Parse(patterns) };
@@ -87,7 +91,7 @@ internal sealed class LocateModelFilesHandler(
         return whole is { Commit: not null, Rivals.IsEmpty: true } ? whole : name;
     }
 
-    /// <summary>Adds the files that another entry supplies to the download, if this node has them.</summary>
+    /// <summary>Adds the files that another entry supplies, if this node has them.</summary>
     private async Task<bool> TryAddOtherAsync(
         LocateReply reply, ModelCommit commit, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
@@ -101,7 +105,8 @@ internal sealed class LocateModelFilesHandler(
             // The reply then names the entry as not included, and exporting it by its ID gives the reason.
             return false;
         }
-        var files = other.Files.Where(HubCacheLayoutBuilder.CreateMatcher(reply.Download.Snapshots[^1]))
+        var files = other.Files
+            .Where(reply.Download is { } to ? HubCacheLayoutBuilder.CreateMatcher(to.Snapshots[^1]) : _ => true)
             .ExceptBy(reply.Files.Select(file => file.Path), file => file.Path).ToList();
         // The command reports a missing file that its patterns select.
         if (files.Count == 0 || (globs.IsEmpty && !files.TrueForAll(ToolCacheLayoutBuilder.IsLocal))) return false;

@@ -24,8 +24,6 @@ internal sealed class RestoreHandler(
     ModelLookup lookup, ModelFileLookup files, ModelRestorer restorer, TestRestoreService testRestores,
     RestorePieceFetcher local, MonthlyTrafficCounter traffic, SwarmHandle swarm, Clock clock) : IControlHandler
 {
-    private const int MaxGlobs = 1024;
-
     private static readonly TimeSpan _pausePoll = TimeSpan.FromSeconds(2);
 
     public IEnumerable<Rpc> Rpcs => [new("Restore", RestoreAsync), new("Transfer", TransferAsync)];
@@ -43,7 +41,7 @@ internal sealed class RestoreHandler(
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
         List<string> warnings = [];
         // A drill must not fall back on an older commit.
-        var choice = request.Drill ? null : new RestoreChoice(warnings.Add, IsArchive: false);
+        var choice = request.Drill ? null : new RestoreChoice(warnings.Add);
         var (name, proposal) = request is { Drill: true, Model: "" } ? (new ResolvedName(""), null)
             : await WaitForHolderAsync(
                 () => files.FindOrProposedAsync(request.Model, request.Files, choice, cancellation),
@@ -67,7 +65,8 @@ internal sealed class RestoreHandler(
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await lookup.DescribeAsync(commit, cancellation);
         result.Model.Warnings.Add(warnings);
-        ModelReplyMapper.AddOthers(result.Model, name);
+        if (request.Drill) ModelReplyMapper.AddOthers(result.Model, name);
+        else ModelReplyMapper.AddOthersToRestore(result.Model, name, isArchive: false);
         if (proposal is not null) result.Model.State = ModelState.Proposed.ToName();
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
@@ -84,13 +83,13 @@ internal sealed class RestoreHandler(
         var (first, warnings) = (requests.Current, new List<string>());
         CheckGlobs(first.Files);
         var (name, proposal) = await WaitForHolderAsync(
-            () => files.FindOrProposedAsync(first.Model, first.Files, new(warnings.Add, first.IsArchive), cancellation),
+            () => files.FindOrProposedAsync(first.Model, first.Files, new(warnings.Add), cancellation),
             () => responseStream.WriteAsync(new TransferEvent { HolderPaused = true }, cancellation), cancellation);
         var (commit, entry) = (name.Commit!, name.Commit!.Entry);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var model = await lookup.DescribeAsync(commit, cancellation);
         model.Warnings.Add(warnings);
-        ModelReplyMapper.AddOthers(model, name, warns: !first.IsArchive);
+        ModelReplyMapper.AddOthersToRestore(model, name, first.IsArchive);
         if (proposal is not null) model.State = ModelState.Proposed.ToName();
         await responseStream.WriteAsync(new TransferEvent
         {
@@ -167,9 +166,9 @@ internal sealed class RestoreHandler(
 
     private static void CheckGlobs(RepeatedField<string> globs)
     {
-        if (globs.Count > MaxGlobs)
+        if (globs.Count > FilePatterns.MaxCount)
             throw new CommandException(
-                ErrorCode.TooManyGlobs, $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
+                ErrorCode.TooManyGlobs, $"--files is given {globs.Count} times; the limit is {FilePatterns.MaxCount}");
         _ = FilePatterns.Parse(globs);
     }
 

@@ -6,8 +6,7 @@ namespace WeightSwarm.Export.Restore;
 
 /// <summary>Chooses the commit whose files a command writes, for a member, on a site and on a disk.</summary>
 /// <param name="Warn">Receives what the user must know, such as that this is not the latest commit.</param>
-/// <param name="IsArchive">Whether the command goes on to write the other entries that the name covers.</param>
-public sealed record RestoreChoice(Action<string> Warn, bool IsArchive)
+public sealed record RestoreChoice(Action<string> Warn)
 {
     private const int RemnantRatio = 5;
 
@@ -15,13 +14,11 @@ public sealed record RestoreChoice(Action<string> Warn, bool IsArchive)
     /// Returns the name with the commit to write. <paramref name="hasAttached"/> tells whether a commit's own files can
     /// be had, and <paramref name="hint"/> is as for <see cref="NameLookup.RequireCommit"/>.
     /// </summary>
-    /// <exception cref="CommandException">The name leads to no single commit and entry.</exception>
+    /// <exception cref="CommandException">The name leads to no single commit.</exception>
     public async Task<ResolvedName> ChooseAsync(
         ResolvedName name, Func<ModelCommit, Task<bool>> hasAttached, string? hint = null)
     {
         var newest = name.RequireCommit(hint);
-        var selections = name.Covered.Intersect(CommitEntryRanking.SelectBest(name.Revision!.Entries)).ToList();
-        if (selections.Count > 1 && !IsArchive) throw NameLookup.CreateAmbiguousError(name.Text, name.Covered);
         if (!name.FollowsMain) return name;
 
         // A lab may replace its weights with a placeholder, and older versions moved the name to any commit.

@@ -112,9 +112,11 @@ internal static class RestoreCommand
 
         async Task<ExitCode> RunHereAsync(IEnumerable<ModelInfo> listed, Func<ClientRestore, Task<RestoreResult>> run)
         {
-            if (archived is null)
-                return Print(session, request, await standalone.RestoreAsync(request, run), standalone);
-            return await new ArchiveRunner(session, standalone, request.Folder).RunAsync(archived, [.. listed], run);
+            if (archived is not null)
+                return await new ArchiveRunner(session, standalone, request.Folder)
+                    .RunAsync(archived, [.. listed], run);
+            var result = await SelectionRestorer.RunAsync(request, session, next => standalone.RestoreAsync(next, run));
+            return Print(session, request, result, standalone);
         }
     }
 
@@ -132,8 +134,13 @@ internal static class RestoreCommand
         using var daemon = await session.ConnectAsync();
         var leavesFiles = request is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
-        var (result, isOverCap) = await ProgressDisplay
-            .ShowAsync(session.Terminal, report => RestoreAsync(daemon, request, session, report));
+        var isOverCap = false;
+        var result = await SelectionRestorer.RunAsync(request, session, async next =>
+        {
+            (var restored, isOverCap) = await ProgressDisplay
+                .ShowAsync(session.Terminal, report => RestoreAsync(daemon, next, session, report));
+            return restored;
+        });
         if (isOverCap)
             session.PrintHint(
                 "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +

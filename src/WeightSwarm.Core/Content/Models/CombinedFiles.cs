@@ -22,11 +22,12 @@ internal static partial class CombinedFiles
         if (own.Length + earlier.Length == 1) return name;
 
         var files = new SortedDictionary<string, ManifestFile>(StringComparer.Ordinal);
-        var (others, kept) = (new List<(ModelCommit, string?)>(), new List<EarlierFile>());
+        var (others, kept) = (new List<CoveredCommit>(), new List<EarlierFile>());
+        var best = CommitEntryRanking.SelectBest(own);
         foreach (var commit in own)
         {
             var added = scope.FindFiles(commit)?.Files.Where(file => files.TryAdd(file.Path, file)).ToList();
-            if (commit != own[0] && added is not []) others.Add((commit, added?.MaxBy(file => file.Bytes)!.Path));
+            if (commit != own[0] && added is not []) others.Add(new(commit, [.. added ?? []], best.Contains(commit)));
         }
         var isKnown = own.All(commit => scope.FindFiles(commit) is not null);
         foreach (var commit in earlier.Select(one => one.Entry.FirstCommit))
@@ -36,7 +37,7 @@ internal static partial class CombinedFiles
                 // Weights that are lost with their file list must still count against the name's health.
                 var mayHaveMore = isSelection || commit.Entry.Tags.Contains("gguf")
                     || (isKnown && !files.Values.Any(file => IsConfig(file) || IsPartOrDefault(file.Path)));
-                if (mayHaveMore && commit.ModelId != own[0].ModelId) others.Add((commit, null));
+                if (mayHaveMore && commit.ModelId != own[0].ModelId) others.Add(new(commit, [], IsSelection: false));
                 continue;
             }
             var added = SelectWeights(commit, manifest, files, isSelection)
@@ -44,7 +45,7 @@ internal static partial class CombinedFiles
             kept.AddRange(added);
             var listed = added.Where(one => one.IsListed).Select(one => one.File).ToList();
             foreach (var file in listed) files.Add(file.Path, file);
-            if (listed.Count > 0) others.Add((commit, listed.MaxBy(file => file.Bytes)!.Path));
+            if (listed.Count > 0) others.Add(new(commit, [.. listed], isSelection));
         }
 
         var revision = name.Revision! with { Earlier = [.. kept] };

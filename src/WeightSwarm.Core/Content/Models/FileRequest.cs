@@ -48,7 +48,7 @@ internal sealed class FileRequest(RevisionMatch match, NameScope scope, Immutabl
             .ThenBy(one => (one.Completeness != ModelFileSetCompleteness.Commit, !scope.IsStored(one.Entry), one.Bytes))
             .First()];
         name = name with { Commit = best[0], Revision = match.GetRevision(best[0]), Rivals = best is [_] ? [] : best };
-        if (!globs.IsEmpty) return name;
+        if (!globs.IsEmpty) return UsesGlobs && best.Length > 1 ? Combine(name, best, wanted) : name;
 
         var files = match.Tag.Length > 0 ? CompanionFileFinder.SelectQuantisation([.. ListPaths(best[0])], match.Tag)
             : CompanionFileFinder.SelectPath([.. ListPaths(best[0])], match.Reference.Path);
@@ -59,6 +59,22 @@ internal sealed class FileRequest(RevisionMatch match, NameScope scope, Immutabl
             Matches = [.. name.Matches.Where(commit => MayHaveFiles(commit.Entry.FirstCommit)).Union(some)],
             IsPart = scope.FindFiles(best[0].Entry.FirstCommit)?.Files.ExceptBy(files, file => file.Path)
                 .Any(file => WeightFiles.IsWeights(file.Path, file.Bytes)) ?? true,
+        };
+    }
+
+    /// <summary>Takes the files from all rivals, if those are different selections of one commit.</summary>
+    private ResolvedName Combine(ResolvedName name, ImmutableArray<ModelCommit> rivals, ImmutableArray<string> wanted)
+    {
+        if (!name.Revision!.AreSelections(rivals) || FileGlob.ListUnmatched(globs, wanted).Count > 0) return name;
+        var paths = wanted.ToImmutableSortedSet(StringComparer.Ordinal);
+        var others = CombinedFiles.AddTo(name, rivals, scope).Others
+            .Select(other => other with { Files = other.Files.RemoveAll(file => !paths.Contains(file.Path)) });
+        return name with
+        {
+            Rivals = [],
+            // A pattern that only another selection matches is no longer required of the first.
+            Files = [.. globs.Select(glob => new FileGlob(glob.Pattern))],
+            Others = [.. others.Where(other => !other.Files.IsEmpty)],
         };
     }
 

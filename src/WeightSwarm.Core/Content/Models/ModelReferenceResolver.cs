@@ -67,8 +67,7 @@ public static class ModelReferenceResolver
         var revision = match.GetRevision(best[0]);
         var own = candidates.RemoveAll(one => !revision.Entries.Contains(one));
         var commit = best.Intersect(own).MaxBy(one => one.Bytes)!;
-        var areSelections = best.All(own.Contains) && best.DistinctBy(one => one.Revision).Count() == best.Length;
-        name = name with { Commit = commit, Revision = revision, Rivals = areSelections ? [] : best };
+        name = name with { Commit = commit, Revision = revision, Rivals = revision.AreSelections(best) ? [] : best };
         return CombinedFiles.AddTo(name, [.. CommitEntryRanking.OrderAsSources(own).Prepend(commit).Distinct()], scope);
     }
 

@@ -77,6 +77,10 @@ public sealed record ModelRevision(string Model, string Commit, long AddedMs, Im
             .ThenBy(one => one.Commit, StringComparer.Ordinal),
     ];
 
+    /// <summary>Whether the commits are different selections of this revision, rather than rival claims.</summary>
+    internal bool AreSelections(ImmutableArray<ModelCommit> commits) =>
+        commits.All(Entries.Contains) && commits.DistinctBy(one => one.Revision).Count() == commits.Length;
+
     /// <summary>Whether one of <see cref="Entries"/> is this very commit, not just one with the same files.</summary>
     internal bool Owns(ModelCommit commit) => commit.Model == Name && commit.Id == Commit;
 }

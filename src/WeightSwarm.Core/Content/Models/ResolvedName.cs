@@ -2,6 +2,13 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Models;
 
+/// <summary>A further commit that has files of a name.</summary>
+/// <param name="Commit">The commit.</param>
+/// <param name="Files">The files that it adds to the name; empty if its file list is unknown.</param>
+/// <param name="IsSelection">Whether it and the name's own commit are selections of one repository, which a command
+/// that writes the name's files must put together. False for weights that a whole commit no longer has.</param>
+public sealed record CoveredCommit(ModelCommit Commit, ImmutableArray<ManifestFile> Files, bool IsSelection);
+
 /// <summary>The meaning of a name; see <see cref="ModelReferenceResolver.Resolve"/>.</summary>
 public sealed record ResolvedName(string Text)
 {
@@ -20,8 +27,8 @@ public sealed record ResolvedName(string Text)
     /// <summary>The files that were selected by globs or by a quantisation; empty for all.</summary>
     public ImmutableArray<FileGlob> Files { get; init; } = [];
 
-    /// <summary>The commits with further files of the name, each with one such path if its files are known.</summary>
-    public ImmutableArray<(ModelCommit Commit, string? Path)> Others { get; init; } = [];
+    /// <summary>The commits with further files of the name.</summary>
+    public ImmutableArray<CoveredCommit> Others { get; init; } = [];
 
     /// <summary>The commits between which only the user can choose; empty unless the name is ambiguous.</summary>
     public ImmutableArray<ModelCommit> Rivals { get; init; } = [];

@@ -6,6 +6,9 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>Reads, checks and writes the values of <c>--files</c> for commands that get a model back.</summary>
 public static class FilePatterns
 {
+    /// <summary>The most patterns that a daemon accepts in one request.</summary>
+    public const int MaxCount = 1024;
+
     /// <summary>Parses each value with <see cref="FileGlob.ParseArgument"/>.</summary>
     /// <exception cref="CommandException">A pattern is empty or too long.</exception>
     public static ImmutableArray<FileGlob> Parse(IEnumerable<string> patterns) =>

@@ -54,7 +54,7 @@ internal sealed class ModelPage(
         return new DashboardPage(name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             {ModelStatusHeadline.Render(show, copies, controls, now)}
-            {Html.Each(ModelWarnings.ListOthers(named), other => Html.Of($"<p>Note: {other}.</p>"))}
+            {Html.Each(ModelWarnings.ListOthers(named.Others), other => Html.Of($"<p>Note: {other}.</p>"))}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
             {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), hasSource, controls)}

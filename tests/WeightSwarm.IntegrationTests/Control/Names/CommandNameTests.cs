@@ -62,13 +62,13 @@ public sealed class CommandNameTests
             await matrix.CheckAsync(row, ExpectCommit, async name =>
                 matrix.Read(await node.RunAsync([.. row.Split(' '), name]), json => ReadCommit(all, json)));
         await CheckRestoresAsync(all, matrix, "restore", node.RunAsync);
-        await matrix.CheckAsync("export", form => form.Covers.Contains(' ') ? form.Covers : form.Commit, async name =>
+        await matrix.CheckAsync("export", ExpectFiles, async name =>
         {
             var folder = all.CreatePath();
             var result = await node.RunAsync("export", name, "--to", "hf-cache", folder);
             return matrix.Read(result, json => ReadExport(all, json, folder));
         });
-        foreach (var row in new[] { "show", "why", "restore --drill", "restore DIR", "export DIR --to lmstudio" })
+        foreach (var row in new[] { "show", "why", "restore --drill", "export DIR --to lmstudio" })
             await matrix.CheckAsync($"{row} as text", form => form.Text == "lab/edited" ? "named" : null, async name =>
             {
                 var words = row.Split(' ').Select(word => word == "DIR" ? all.CreatePath() : word).ToArray();
@@ -230,7 +230,9 @@ public sealed class CommandNameTests
         await matrix.CheckAsync(row, ExpectFiles, async name =>
         {
             var folder = all.CreatePath();
-            return matrix.Read(await run(["restore", name, folder]), json => ReadCommit(all, json, folder));
+            return matrix.Read(
+                await run(["restore", name, folder]),
+                json => LabelSeveral(all, folder) ?? ReadCommit(all, json, folder));
         });
         // One shelf serves all forms, so that each entry is downloaded only once.
         var shelf = all.CreatePath();
@@ -271,7 +273,7 @@ public sealed class CommandNameTests
         : string.Join('|', form.Commit.Split(' ').Select(
             label => $"{label} and {string.Join(' ', form.Covers.Split(' ').Where(other => other != label))}"));
 
-    private static string ExpectFiles(NameForm form) => form.IsSplit ? NameForm.Ambiguous : ExpectCommit(form);
+    private static string ExpectFiles(NameForm form) => form.Covers.Contains(' ') ? form.Covers : form.Commit;
 
     // For an unknown name, `find` lists similar models instead.
     private static string? ExpectFound(NameForm form) => form.IsError ? null : form.Matches;
@@ -282,9 +284,15 @@ public sealed class CommandNameTests
         var repository = Directory.GetDirectories(folder)[0];
         if (!File.Exists($"{repository}/refs/main")) return ReadCommit(all, reply, folder);
         var main = File.ReadAllText($"{repository}/refs/main");
-        var hashes = ListWeights($"{repository}/snapshots/{main}").Select(ModelFolder.ComputeSha256).ToList();
+        return LabelSeveral(all, $"{repository}/snapshots/{main}") ?? ReadCommit(all, reply, folder);
+    }
+
+    /// <summary>Labels the entries whose weights are in a folder; null unless there are several.</summary>
+    private static string? LabelSeveral(NameCatalogue all, string folder)
+    {
+        var hashes = ListWeights(folder).Select(ModelFolder.ComputeSha256).ToList();
         var labels = all.Label(entry => entry.Weights.Values.Intersect(hashes).Any());
-        return hashes.Count > 1 && labels.Contains(' ') ? labels : ReadCommit(all, reply, folder);
+        return hashes.Count > 1 && labels.Contains(' ') ? labels : null;
     }
 
     /// <summary>Labels a reply's commit and the entries that it names, and checks any written files.</summary>

@@ -119,7 +119,8 @@ public sealed class ModelAliasTests
         await swarm[0].AskAsync("restore", Model, swarm.At("out"), "--files", "*.json");
 
         Assert.Equal(["a.bin", "config.json"], Directory.GetFiles(swarm.At("out")).Select(Path.GetFileName).Order());
-        (await swarm[0].RunAsync("restore", Model, swarm.At("out"), "--files", "*.bin")).Failed(2, "ambiguous", Model);
+        await swarm[0].AskAsync("restore", Model, swarm.At("both"), "--files", "a.*", "--files", "b.*");
+        Assert.Equal(["a.bin", "b.bin"], Directory.GetFiles(swarm.At("both")).Select(Path.GetFileName).Order());
         (await swarm[0].RunAsync("restore", $"{Model}:Q4_0", swarm.At("out"))).Failed(3, "no-such-file", "Q4_0");
     }
 
