@@ -308,6 +308,7 @@ public sealed class PublishedSitesHandler : IDisposable
         var info = new ModelInfo(ModelReplyMapper.Map(null, [commit ?? model.Entry.FirstCommit])[0])
         {
             State = ModelState.Active.ToName(),
+            Selection = site.Labels.GetSelection(model.Entry),
             TargetCopies = (uint)model.Target,
             AddedMs = (ulong)model.AddedMs,
         };

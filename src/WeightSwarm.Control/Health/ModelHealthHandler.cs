@@ -189,6 +189,7 @@ public sealed class ModelHealthHandler(
             HasSpareNode = verdict.HasSpareNode,
             Name = commit.Model,
             Revision = commit.Revision,
+            Selection = view.Labels.GetSelection(health.Entry),
             IsCommit = health.NamedCommit is not null,
             Source = health.Entry.Source,
             InfoHashV2 = health.Entry.ModelId.ToString(),

@@ -44,6 +44,7 @@ public sealed class ReplicationPlanHandler(
         {
             var model = reach?.View.Find(range.Model);
             var line = MapLine(model?.Entry, range);
+            if (model is not null) line.Selection = reach!.View.Labels.GetSelection(model.Entry);
             if (model is not null && range.Action == ReplicationPlanAction.Blocked && range.First < model.Entry.Slices
                 && unwanted!.Find(model, range.First) is { } failure)
                 line.Reason += $"; {NoTaker}{failure.Text}";
@@ -105,6 +106,7 @@ public sealed class ReplicationPlanHandler(
         Action = "release",
         Model = release.Model,
         Revision = release.Revision,
+        Selection = release.Selection,
         FirstSlice = release.FirstSlice,
         LastSlice = release.LastSlice,
         Bytes = release.Bytes,

@@ -38,7 +38,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
                 n => n.Id == view.Self || n.GetAbsentMs(now) <= view.Policy.Timings.GraceMs),
             Median = Map(report.Median),
             Worst = Map(report.Worst),
-            Models = { report.Models.Select(Map) },
+            Models = { report.Models.Select(model => Map(model, view)) },
         };
     }
 
@@ -62,10 +62,11 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
         }
     }
 
-    private static WhatIfModel Map(ModelWhatIfResult model) => new()
+    private static WhatIfModel Map(ModelWhatIfResult model, SwarmView view) => new()
     {
         Name = model.Worst.Entry.Model,
         Revision = model.Worst.Entry.Revision,
+        Selection = view.Labels.GetSelection(model.Worst.Entry),
         InfoHashV2 = model.Worst.Entry.ModelId.ToString(),
         CopiesNow = (uint)model.Now,
         DrawsLost = (uint)model.DrawsLost,

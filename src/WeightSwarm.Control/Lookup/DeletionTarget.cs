@@ -17,9 +17,10 @@ internal sealed class DeletionTarget
     private readonly bool _othersAreHistory;
 
     /// <exception cref="CommandException">The name does not mean exactly one entry.</exception>
-    public DeletionTarget(ResolvedName name, Func<Hash256, CatalogueEntry?> findLocal)
+    public DeletionTarget(ResolvedName name, Func<Hash256, CatalogueEntry?> findLocal, ModelLabels? labels = null)
     {
         (_name, _model) = (name, name.RequireOnlyEntry());
+        Selection = labels?.GetSelection(_model) ?? "";
         // The local entry may have further commits.
         var local = findLocal(_model.ModelId);
         CatalogueEntry[] versions = local is null ? [_model] : [_model, local];
@@ -32,6 +33,9 @@ internal sealed class DeletionTarget
 
     /// <summary>Every commit of the model as NAME@REVISION; empty if it has only one.</summary>
     public IReadOnlyList<string> Commits { get; }
+
+    /// <inheritdoc cref="ModelLabels.GetSelection"/>
+    public string Selection { get; }
 
     /// <summary>The attached commit that the name singles out; null if it means the first commit, or all.</summary>
     public ModelCommit? AttachedCommit => HasRevision && _name.Matches is [{ IsAttached: true } only] ? only : null;

@@ -113,7 +113,7 @@ public sealed class ModelLookup(
         if ((await contents.MatchAsync(text, new(entries.ListCommits()), cancellation)).Matches.IsEmpty)
             entries.AddRange(await swarm.QueryNetworkAsync(ListWithdrawnByCurator, cancellation));
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        return new(await RequireAsync(text, snapshot, entries, cancellation), store.Entries.Get);
+        return new(await RequireAsync(text, snapshot, entries, cancellation), store.Entries.Get, new(entries));
 
         static List<CatalogueEntry> ListWithdrawnByCurator(SwarmCore core) =>
             [.. core.ListRecords(record => record.Kind == RecordKind.Entry)

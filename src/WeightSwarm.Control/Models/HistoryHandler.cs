@@ -22,7 +22,8 @@ public static class HistoryFormatter
 
     /// <summary>Returns the name of the model or member that an event is about.</summary>
     public static string FormatSubject(HistoryEvent item) =>
-        item.Model.Length > 0 ? item.Model : NodeName.Format(item.NodeName, item.NodeId);
+        item.Model.Length > 0 ? ModelLabels.Format(item.Model, item.Selection)
+            : NodeName.Format(item.NodeName, item.NodeId);
 
     /// <summary>Describes an event, with the size of the affected parts if it has one.</summary>
     public static string FormatDetails(HistoryEvent item) =>
@@ -44,36 +45,44 @@ public sealed class HistoryHandler(
                 ErrorCode.BadKind,
                 $"'{request.Kind}' is not a kind of event: use {string.Join(", ", HistoryFormatter.Kinds)}");
         await recorder.RefreshAsync(cancellation);
+        var entries = ModelLookup.ListAll(await swarm.GetSnapshotAsync(cancellation), store);
         var events = store.History.List();
-        if (request.Model.Length > 0) events = await SelectModelAsync(events, request.Model, cancellation);
+        if (request.Model.Length > 0) events = await SelectModelAsync(events, request.Model, entries, cancellation);
         events.RemoveAll(item => (request.Kind.Length > 0 && item.Kind != request.Kind)
             || item.AtMs < request.SinceMs || (request.UntilMs > 0 && item.AtMs >= request.UntilMs));
 
         var max = request.MaxPerKind == 0 ? int.MaxValue : int.CreateSaturating(request.MaxPerKind);
         var shown = events.GroupBy(item => (item.Kind, item.Stranger)).SelectMany(kind => kind.TakeLast(max));
-        var reply = new HistoryReply { Events = { events.Intersect(shown).Select(WithCurrentName) } };
+        var labels = new ModelLabels(entries);
+        var selections = entries.ToDictionary(entry => $"{entry.ModelId}", labels.GetSelection);
+        var reply = new HistoryReply
+        {
+            Events = { events.Intersect(shown).Select(item => WithCurrentName(item, selections)) },
+        };
         reply.Omitted = (uint)(events.Count - reply.Events.Count);
         return reply;
     }
 
-    private HistoryEvent WithCurrentName(HistoryEvent item) =>
-        store.History.States.GetValueOrDefault(item.NodeId)?.Subject is { } member
-            ? new HistoryEvent(item) { NodeName = member.NodeName } : item;
+    private HistoryEvent WithCurrentName(HistoryEvent item, Dictionary<string, string> selections) => new(item)
+    {
+        NodeName = store.History.States.GetValueOrDefault(item.NodeId)?.Subject?.NodeName ?? item.NodeName,
+        Selection = selections.GetValueOrDefault(item.InfoHashV2, item.Selection),
+    };
 
     /// <summary>Also finds models that have left the catalogue. Part of a name is the last resort.</summary>
     private async Task<List<HistoryEvent>> SelectModelAsync(
-        List<HistoryEvent> events, string name, CancellationToken cancellation)
+        List<HistoryEvent> events, string name, List<CatalogueEntry> entries, CancellationToken cancellation)
     {
         const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
-        var entries = ModelLookup.ListAll(await swarm.GetSnapshotAsync(cancellation), store);
         var resolved = await contents.MatchAsync(name, new(entries.ListCommits()), cancellation);
         if (resolved is { Revision: not null, Commit: null }) _ = resolved.RequireCommit();
         var ids = resolved.Matches.Select(entry => entry.ModelId.ToString()).ToHashSet();
         var found = events.FindAll(item => ids.Contains(item.InfoHashV2) || item.Model.Equals(name, AnyCase)
             || (name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase)));
         if (found.Count + ids.Count > 0) return found;
-        found = events.FindAll(item => item.Model.Length > 0
-            && (name.Contains('@', AnyCase) ? $"{item.Model}@{item.Revision}" : item.Model).Contains(name, AnyCase));
+        found = events.FindAll(item => item.Model.Length > 0 && ModelLabels
+            .Format(item.Model, item.Selection, name.Contains('@', AnyCase) ? item.Revision : "")
+            .Contains(name, AnyCase));
         return found.Count > 0 ? found : throw new CommandException(
             ErrorCode.NoSuchModel,
             $"no model '{name}' in the catalogue or the history; `weightswarm ls` lists the models");

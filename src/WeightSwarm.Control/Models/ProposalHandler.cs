@@ -44,7 +44,9 @@ public sealed class ProposalHandler(
         var (snapshot, withdrawn) = await swarm.QueryNetworkAsync(
             core => (core.Snapshot, listed.ConvertAll(p => core.FindWithdrawal(p.Entry.ModelId) is not null)),
             cancellation);
-        return [.. listed.Zip(withdrawn, (proposal, wasWithdrawn) => MapProposal(proposal, snapshot, wasWithdrawn))];
+        var labels = new ModelLabels(
+            listed.Select(one => one.Entry).Concat((snapshot.View?.Models ?? []).Select(one => one.Entry)));
+        return [.. listed.Zip(withdrawn, (one, wasWithdrawn) => MapProposal(one, snapshot, labels, wasWithdrawn))];
     }
 
     internal async Task<ProposalsReply> AcceptProposalAsync(
@@ -116,10 +118,12 @@ public sealed class ProposalHandler(
         }
     }
 
-    private static ProposalInfo MapProposal(CatalogueProposal proposal, SwarmSnapshot state, bool wasWithdrawn) => new()
+    private static ProposalInfo MapProposal(
+        CatalogueProposal proposal, SwarmSnapshot state, ModelLabels labels, bool wasWithdrawn) => new()
     {
         Name = proposal.Entry.Model,
         Revision = (proposal.AddsOnlyCommits ? proposal.FindCommit() : proposal.Entry.FirstCommit).Revision,
+        Selection = labels.GetSelection(proposal.Entry),
         InfoHashV2 = proposal.Entry.ModelId.ToString(),
         Bytes = (ulong)proposal.Entry.Bytes,
         Files = (uint)proposal.Entry.Files,

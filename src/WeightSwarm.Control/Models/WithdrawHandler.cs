@@ -84,6 +84,7 @@ public sealed class WithdrawHandler(
     {
         Name = entry.Model,
         Revision = entry.Revision,
+        Selection = target.Selection,
         Others = (uint)others,
         Commits = { target.Commits },
         InfoHashV2 = $"{entry.ModelId}",

@@ -69,6 +69,7 @@ public sealed class NetworkCommandHandler(
         {
             Name = after.Entry.Model,
             Revision = after.Entry.Revision,
+            Selection = snapshot.View.Labels.GetSelection(after.Entry),
             TargetCopies = (uint)after.GetTarget(policy),
             FollowsNetwork = after.Entry.Copies == 0,
         };

@@ -33,20 +33,22 @@ public sealed class OfferReporter(
         var listings = await statuses.FindAsync([.. models.Select(model => model.Entry.ModelId)], cancellation);
         var isCaughtUp = snapshot.Charter is not null && (snapshot.HasReconciled || network.IsFounder);
         var reply = new OffersReply { CaughtUp = isCaughtUp };
+        var labels = new ModelLabels(models.Select(model => model.Entry));
         foreach (var (model, (id, listing)) in models.Zip(listings))
         {
             var state = listing.LacksCommitsOf(model.Entry) ? ListingState.Local : listing.State;
             if (selected.Contains(id) || (!model.IsUnshared && state is ListingState.Local or ListingState.Proposed))
-                reply.Models.Add(Describe(model, offers.GetValueOrDefault(id), state));
+                reply.Models.Add(Describe(model, offers.GetValueOrDefault(id), state, labels));
         }
         return reply;
     }
 
     private static OfferInfo Describe(
-        OfferCandidate model, PendingOffer? offer, ListingState state) => new()
+        OfferCandidate model, PendingOffer? offer, ListingState state, ModelLabels labels) => new()
         {
             Name = model.Commit.Model,
             Revision = model.Commit.Revision,
+            Selection = labels.GetSelection(model.Entry),
             InfoHashV2 = model.Entry.ModelId.ToString(),
             Bytes = (ulong)model.Commit.Bytes,
             Slices = (uint)model.Entry.Slices,

@@ -32,9 +32,12 @@ internal static class ModelReplyMapper
     public static List<ModelInfo> Map(SwarmCore? core, IReadOnlyList<ModelCommit> commits)
     {
         var snapshot = core?.Snapshot;
+        var labels = new ModelLabels(commits.Select(commit => commit.Entry));
         return commits.Select(commit =>
         {
             var info = Map(snapshot, commit, ModelListing.Find(core, commit.ModelId));
+            // The catalogue may have none of the other selections.
+            if (info.Selection.Length == 0) info.Selection = labels.GetSelection(commit.Entry);
             if (core is not null && core.View?.Find(commit.ModelId) is null)
                 info.AddedMs = (ulong)(core.GetEntries(commit.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
             return info;
@@ -54,6 +57,7 @@ internal static class ModelReplyMapper
         {
             Name = commit.Model,
             Revision = commit.Revision,
+            Selection = snapshot?.View?.Labels.GetSelection(commit.Entry) ?? "",
             InfoHashV1 = Convert.ToHexStringLower(commit.Entry.InfoHashV1.AsSpan()),
             InfoHashV2 = commit.ModelId.ToString(),
             Bytes = (ulong)commit.Bytes,

@@ -25,7 +25,7 @@ internal static class ReleaseReplyMapper
         let entry = view?.Find(report.Model)?.Entry
         // After a withdrawal or a change of the slice size, the core keeps a release until its next plan.
         where report.Slice < entry?.Slices
-        select Map(report, entry));
+        select new ReleaseInfo(Map(report, entry)) { Selection = view!.Labels.GetSelection(entry!) });
 
     /// <summary>
     /// Lists the replicas that cannot be deleted without <c>unshare --now</c>: their model is not in the catalogue, so
@@ -58,10 +58,12 @@ internal static class ReleaseReplyMapper
         return lines;
     }
 
-    public static TrashInfo MapTrash(IReadOnlyList<TrashedSlice> slices, CatalogueEntry? entry, long trashMs) => new()
+    public static TrashInfo MapTrash(
+        IReadOnlyList<TrashedSlice> slices, CatalogueEntry? entry, ModelLabels labels, long trashMs) => new()
     {
         Model = entry?.Model ?? slices[0].Key.Model.ToString(),
         Revision = entry?.Revision ?? "",
+        Selection = entry is null ? "" : labels.GetSelection(entry),
         Folder = slices[0].Key.Folder,
         Slices = (uint)slices.Count,
         Bytes = (ulong)(entry is null ? 0 : slices.Sum(s => entry.GetSliceBytes(s.Slice))),

@@ -30,6 +30,7 @@ internal sealed class BlockedDrainExplainer(
         {
             Model = obstacle.Entry.Model,
             Revision = obstacle.Entry.Revision,
+            Selection = view.Labels.GetSelection(obstacle.Entry),
             InfoHashV2 = obstacle.Entry.ModelId.ToString(),
             Copies = (uint)obstacle.Copies,
         };

@@ -1,6 +1,7 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
@@ -94,11 +95,12 @@ public sealed class DonationReporter(
     private IEnumerable<TrashInfo> ListTrash()
     {
         var (donations, isDraining) = (store.Donations.List(), store.Values.Drain.Get() is not null);
+        var labels = new ModelLabels(table.All.Select(replica => replica.Entry));
         return store.Trash.List()
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))
             .Select(group => ReleaseReplyMapper.MapTrash(
-                [.. group], table.GetContent(group.Key.Key.Model)?.Entry,
+                [.. group], table.GetContent(group.Key.Key.Model)?.Entry, labels,
                 group.All(IsDueNow) ? 0 : swarm.Timings.TrashMs));
 
         bool IsDueNow(TrashedSlice item) => !item.Unproven

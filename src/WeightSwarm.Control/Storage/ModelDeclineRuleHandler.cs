@@ -73,12 +73,15 @@ public sealed class ModelDeclineRuleHandler(
                 : entries.Where(entry => ruleSet.FindMatchingRule(entry) is not null)));
         }
 
-        reply.Rules.AddRange(local.Select(rule => new DeclineInfo
+        var catalogued = (snapshot?.View?.Models ?? []).ToLookup(one => $"{one.Entry.ModelId}", one => one.Entry);
+        foreach (var (localNumber, model) in local)
         {
-            Number = (uint)rule.Number,
-            Words = $"model {rule.Model[..12]}",
-            Reason = ModelDeclineRuleStore.UnshareReason,
-        }));
+            var rule = ModelDeclineRuleStore.CreateUnshareRule(name: "");
+            var info = MapRule(snapshot, new(localNumber, rule, SinceMs: 0), catalogued[model]);
+            info.Words = $"model {model[..12]}"
+                + string.Concat(catalogued[model].Select(entry => $" ({snapshot!.View!.Labels.GetLabel(entry)})"));
+            reply.Rules.Add(info);
+        }
         return reply;
     }
 
@@ -107,6 +110,7 @@ public sealed class ModelDeclineRuleHandler(
             {
                 Model = entry.Model,
                 Revision = entry.Revision,
+                Selection = snapshot?.View?.Labels.GetSelection(entry) ?? "",
                 Slices = (uint)held.Count,
                 Bytes = (ulong)held.Slices.Sum(local.Entry.GetSliceBytes),
                 InPlace = local.InPlace,

@@ -84,17 +84,17 @@ public sealed class PinHandler(
 
     private void CheckAllowed(SwarmCore core, ModelView model)
     {
-        var (entry, name) = (model.Entry, model.Entry.ShortName);
+        var (entry, name, label) = (model.Entry, model.Entry.ShortName, core.View!.Labels.GetLabel(model.Entry));
         if (store.Values.Drain.Get() is not null)
             throw CreateError(
-                ErrorCode.Draining, entry,
+                ErrorCode.Draining, label,
                 "this node is handing its copies over; to cancel, run `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
             throw CreateError(
-                ErrorCode.Declined, entry, "a rule on this node declines the model. " +
+                ErrorCode.Declined, label, "a rule on this node declines the model. " +
                 "`weightswarm declined` shows the rule and how to remove it");
         if (GetMissingBytes(core, entry) > 0 && model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
-            throw CreateError(ErrorCode.InPlace, entry, "the folder that you added has only part of the model, and " +
+            throw CreateError(ErrorCode.InPlace, label, "the folder that you added has only part of the model, and " +
                 $"this node never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a " +
                 "complete copy, and add DIR instead");
     }
@@ -109,7 +109,8 @@ public sealed class PinHandler(
             .Where(other => core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);
-        var subject = entries.Count == 1 ? $"{entries[0].Model}: it needs" : $"these {entries.Count} models: they need";
+        var subject = entries is [var only] ? $"{core.View!.Labels.GetLabel(only)}: it needs"
+            : $"these {entries.Count} models: they need";
         return missing <= available ? entries : throw new CommandException(
             ErrorCode.NoRoom,
             $"cannot pin {subject} {ByteSize.Format(missing)} more, and donated folders have " +
@@ -133,6 +134,6 @@ public sealed class PinHandler(
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
     }
 
-    private static CommandException CreateError(ErrorCode code, CatalogueEntry entry, string reason) =>
-        new(code, $"cannot pin {entry.Model}: {reason}");
+    private static CommandException CreateError(ErrorCode code, string label, string reason) =>
+        new(code, $"cannot pin {label}: {reason}");
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -27,7 +28,7 @@ public static class UnshareConsent
         if (consent is not null && !losesMore) return null;
         return new CommandException(
             ErrorCode.NotConfirmed,
-            $"nothing was deleted of {preview.Name}, because " +
+            $"nothing was deleted of {preview.GetLabel()}, because " +
             (losesMore ? "this may be the last copy" : "the deletion was not confirmed"));
     }
 }

@@ -12,7 +12,7 @@ public static class UnshareMessages
 
     /// <summary>Describes how much a previewed <c>unshare</c> would delete.</summary>
     public static string DescribeDeletion(UnshareReply preview) =>
-        $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders" +
+        $"This deletes {FormatAmount(preview)} of {preview.GetLabel(preview.Revision)} from donated folders" +
         (preview.Commits.Count > 0 ? $", and with them {RiskyRemedy.FormatCommits(preview.Commits)}." : ".");
 
     /// <summary>Describes the copies that would remain on other nodes after that deletion.</summary>

@@ -34,6 +34,7 @@ public sealed class UnsharePreviewer(
         {
             Name = entry.Model,
             Revision = entry.Revision,
+            Selection = view?.Labels.GetSelection(entry) ?? "",
             InfoHashV2 = entry.ModelId.ToString(),
             State = ModelReplyMapper.MapState(listing.State).ToName(),
             Folders =

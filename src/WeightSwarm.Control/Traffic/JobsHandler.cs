@@ -79,7 +79,9 @@ public sealed class JobsHandler(
         {
             var isPinned = snapshot?.Pinned.Contains(model.Entry.ModelId) ?? false;
             var progress = CopyProgress.Measure(model.Entry, slice => GetPercent(model, slice), isPinned, counter);
-            copies.Add(await MapFetchAsync(model, progress, cancellation));
+            var fetch = await MapFetchAsync(model, progress, cancellation);
+            fetch.Selection = snapshot?.View?.Labels.GetSelection(model.Entry) ?? "";
+            copies.Add(fetch);
         }
         return copies;
     }
@@ -96,6 +98,7 @@ public sealed class JobsHandler(
                 {
                     Name = model.Entry.Model,
                     Revision = model.Entry.Revision,
+                    Selection = view.Labels.GetSelection(model.Entry),
                     NextCopy = CopyProgressFormatter.Map(copy, now),
                 };
     }

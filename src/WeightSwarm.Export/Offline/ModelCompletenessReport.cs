@@ -25,6 +25,9 @@ public sealed record ModelCompletenessReport(
     string Id, CatalogueEntrySummary? Entry, IReadOnlyList<string> Folders, IReadOnlyList<MissingFileRange>? Missing,
     string Problem)
 {
+    /// <inheritdoc cref="ModelLabels.GetSelection"/>
+    public string Selection { get; private init; } = "";
+
     /// <summary>The bytes found; null if the model's manifest, .torrent or catalogue entry is unusable.</summary>
     public long? PresentBytes => Entry?.Bytes - Missing?.Sum(range => range.Bytes);
 
@@ -39,12 +42,16 @@ public sealed record ModelCompletenessReport(
     /// <exception cref="CommandException">A path is wrong, or no disk has a donated folder.</exception>
     public static IReadOnlyList<ModelCompletenessReport> List(
         IReadOnlyList<string> disks, bool verify, Action<RestoreProgress> report, Action<string> warn,
-        CancellationToken cancellation) =>
-    [
-        .. DonatedDiskModelFinder.FindModels(disks, warn, cancellation)
-            .Select(model => Inspect(model, verify, report, warn, cancellation))
-            .OrderBy(model => model.Entry is null).ThenBy(model => model.Entry?.Model, StringComparer.Ordinal),
-    ];
+        CancellationToken cancellation)
+    {
+        var models = DonatedDiskModelFinder.FindModels(disks, warn, cancellation);
+        var labels = new ModelLabels(models.SelectMany(model => model.Entries.Take(1)));
+        var reports = models.Select(model => Inspect(model, verify, report, warn, cancellation) with
+        {
+            Selection = model.Entries is [var entry, ..] ? labels.GetSelection(entry) : "",
+        });
+        return [.. reports.OrderBy(one => one.Entry is null).ThenBy(one => one.Entry?.Model, StringComparer.Ordinal)];
+    }
 
     /// <summary>Whether the disks have data for every piece of a model. Reads none of it.</summary>
     public static bool IsPresent(RecoverableModel model, CancellationToken cancellation) =>

@@ -25,6 +25,9 @@ public sealed record PublishedSite(
     /// <summary>The entries of the site's models.</summary>
     public ImmutableArray<CatalogueEntry> Entries { get; } = [.. Catalogue.Models.Select(model => model.Entry)];
 
+    /// <summary>The labels of <see cref="Entries"/>.</summary>
+    public ModelLabels Labels { get; } = new(Catalogue.Models.Select(model => model.Entry));
+
     private ProxySettings? Proxies { get; init; }
 
     /// <summary>Reads a site's catalogue. The caller must dispose <see cref="Client"/>.</summary>

@@ -76,6 +76,7 @@ public sealed class NewModelPublisher(
             ProofHash = proof.Hash,
             WasPublic = wasPublic,
             Completeness = add.Completeness,
+            Selection = ModelLabels.DescribeWeights(model.Manifest, add.Completeness),
             Aliases = add.Plan.Aliases with { Torrents = provenance.Torrents },
             RepositoryId = provenance.RepositoryId ?? "",
             IsOldCommit = provenance.IsOldCommit,

@@ -39,9 +39,10 @@ internal static class SiteModelList
         var count => FormattableString.Invariant($"{count:N0}"),
     };
 
-    /// <summary>Returns the GGUF quantisations, or else the data type of most parameters; empty if unknown.</summary>
+    /// <summary>Returns the GGUF quantisations, the selected weights or the main data type; empty if unknown.</summary>
     public static string FormatQuantisation(ListedModel model) => !model.Quantisations.IsEmpty
         ? string.Join(", ", model.Quantisations)
+        : model.Entry.Selection.Length > 0 ? model.Entry.Selection
         : model.Entry.WeightMetadata?.Dtypes is [var most, ..] ? most.Dtype : "";
 
     /// <summary>Returns what tells a version from the others of its name.</summary>

@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Client;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -81,7 +82,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
         if (session.Json) return;
         var change = result.Made.Count == 0 ? "already intact" : $"wrote {Plural.Format(result.Made.Count, "file")}";
         session.Print(_output, text => text.Line(
-            ($"{result.Model.Name}@{DisplayFormatter.Abbreviate(result.Model.Revision)}: {change}. " +
+            ($"{result.Model.GetLabel(DisplayFormatter.Abbreviate(result.Model.Revision))}: {change}. " +
                 GitCommitProofReport.FormatResult("The files", result.Proof)).TrimEnd()));
         foreach (var warning in result.Model.Warnings) session.PrintHint($"Warning: {result.Model.Name}: {warning}.");
     }

@@ -1,6 +1,7 @@
 using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -110,7 +111,8 @@ internal static class DeclineModelsCommand
             "them:");
         foreach (var held in added.Held)
             text.Line(
-                $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
+                $"  {ModelLabels.Format(held.Model, held.Selection, DisplayFormatter.Abbreviate(held.Revision))}: "
+                + $"{Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
         var first = added.Held[0].Id is [_, ..] id ? id
             : ShellQuoting.Quote($"{added.Held[0].Model}@{added.Held[0].Revision}");

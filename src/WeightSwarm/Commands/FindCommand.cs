@@ -125,7 +125,8 @@ internal static class FindCommand
         {
             var model = found.Model;
             text.Line(
-                $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
+                $"{model.GetLabel(DisplayFormatter.Abbreviate(model.Revision))}, " +
+                $"{ByteSize.FormatCompact(model.Bytes)}: " +
                 FormatState(found) + (found.Superseded ? "; superseded by another entry of this commit" : ""));
             foreach (var warning in model.Warnings) text.Line($"  Warning: {warning}.");
             foreach (var file in found.Files)
@@ -162,7 +163,7 @@ internal static class FindCommand
     private static string FormatRestoreCommand(FoundInfo found)
     {
         var name = found.Superseded ? DisplayFormatter.Abbreviate(found.Model.InfoHashV2)
-            : ShellQuoting.Quote($"{found.Model.Name}@{DisplayFormatter.Abbreviate(found.Model.Revision)}");
+            : ShellQuoting.Quote(found.Model.GetLabel(DisplayFormatter.Abbreviate(found.Model.Revision)));
         var files = FilePatterns.FormatOptions(found.Files.Select(file => file.Path));
         return $"weightswarm restore {name} DIR{files}";
     }

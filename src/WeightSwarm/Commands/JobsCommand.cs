@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.V1;
 
@@ -29,7 +30,7 @@ internal static class JobsCommand
         if (reply.Jobs.Count > 0 && copies > 0) text.Line();
         foreach (var copy in reply.Copies) text.Field("Copying", StatusSummaryPrinter.FormatFetch(copy, text.Clock));
         foreach (var copy in reply.CopiesElsewhere.Where(copy => copy.NextCopy is not null))
-            text.Field("Copying", $"{copy.Name} to other nodes, "
+            text.Field("Copying", $"{ModelLabels.Format(copy.Name, copy.Selection)} to other nodes, "
                 + CopyProgressFormatter.Format(copy.NextCopy, text.Clock.GetUtcNow()));
     }
 

@@ -98,7 +98,7 @@ internal static class LsCommand
 
     private static void WriteText(TextOutput text, ListReply reply, Dictionary<string, string>? risks)
     {
-        var hasRevisions = reply.Models.CountBy(model => model.Name).Any(name => name.Value > 1);
+        var hasRevisions = reply.Models.CountBy(model => model.GetLabel()).Any(name => name.Value > 1);
         var table = new Table(
             "NAME", hasRevisions ? "?REVISION" : "+REVISION", "?>SIZE", "HERE", risks is null ? "STATE" : "RISK");
         foreach (var model in reply.Models)
@@ -106,7 +106,7 @@ internal static class LsCommand
             var state = model.Arriving is { } arrival ? ModelStatusText.FormatArrival(arrival)
                 : risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? model.State;
             table.Add(
-                model.Name, DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
+                model.GetLabel(), DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
                 FormatLocalShare(text, model), MissingFilesFormatter.AppendLabel(state, model.Missing));
         }
         text.Table(table);

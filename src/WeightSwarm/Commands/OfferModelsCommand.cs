@@ -150,7 +150,7 @@ internal static class OfferModelsCommand
         var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");
         foreach (var (index, model) in models.Index())
             table.Add(
-                $"{index + 1}", model.Name, DisplayFormatter.Abbreviate(model.Revision),
+                $"{index + 1}", model.GetLabel(), DisplayFormatter.Abbreviate(model.Revision),
                 ByteSize.FormatCompact(model.Bytes), model.SlicesHeld == model.Slices
                     ? "all" : $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}",
                 model.State.Replace('-', ' ') + (model.Restriction.Length > 0 ? $" (was {model.Restriction})" : ""));

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -23,7 +24,7 @@ internal static class OneCopyPrompt
         session.PrintMessage("Without this node, one failure could lose these models:");
         foreach (var model in models)
             session.PrintMessage(
-                $"  {model.Model}@{DisplayFormatter.Abbreviate(model.Revision)}: "
+                $"  {ModelLabels.Format(model.Model, model.Selection, DisplayFormatter.Abbreviate(model.Revision))}: "
                 + (model.Copies == 1 ? "1 copy would remain" : $"{model.Copies} copies would remain, with new nodes"));
     }
 

@@ -56,7 +56,7 @@ internal static class PinCommand
 
     private static string FormatChange(ModelInfo model, bool pin)
     {
-        var name = $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}";
+        var name = model.GetLabel(DisplayFormatter.Abbreviate(model.Revision));
         return !pin ? $"Unpinned {name}. It stays here until the network no longer needs this copy."
             : LocalHoldingFormatter.DescribeUnavailable(model) is { } away ? $"Pinned {name}. It is {away}."
             : model.SlicesHeld == model.Slices ? $"Pinned {name}. This node has all of it."
@@ -75,7 +75,7 @@ internal static class PinCommand
         var table = new Table("MODEL", ">SIZE", "KEPT HERE");
         foreach (var pinned in reply.Pinned)
             table.Add(
-                $"{pinned.Name}@{DisplayFormatter.Abbreviate(pinned.Revision)}", ByteSize.FormatCompact(pinned.Bytes),
+                pinned.GetLabel(DisplayFormatter.Abbreviate(pinned.Revision)), ByteSize.FormatCompact(pinned.Bytes),
                 LocalHoldingFormatter.DescribeUnavailable(pinned)
                     ?? text.FormatShare(pinned.SlicesHeld, pinned.Slices));
         text.Table(table);

@@ -46,7 +46,7 @@ internal static class PlanCommand
             text.Line("Nothing to do: this node stores no copies, and no model it could store needs another copy.");
             return;
         }
-        var names = new ModelNameFormatter(reply.Lines.Select(line => (line.Model, line.Revision)));
+        var names = new ModelNameFormatter(reply.Lines.Select(line => (line.Model, line.Selection, line.Revision)));
         text.WriteFitting(
         [
             output => WriteTable(output, reply.Lines.Select(line => (line, FormatParts(line))), names),
@@ -81,7 +81,7 @@ internal static class PlanCommand
         foreach (var (line, parts) in rows)
         {
             table.Add(
-                names.Format(line.Model, line.Revision), parts, ByteSize.FormatCompact(line.Bytes),
+                names.Format(line.Model, line.Selection, line.Revision), parts, ByteSize.FormatCompact(line.Bytes),
                 FormatUrgency(line.Urgency, text.IsTerminal),
                 text.IsTerminal && line.GetAction() == ReplicationPlanAction.Take ? "copy" : line.Action,
                 FormatDue(line), line.Reason);

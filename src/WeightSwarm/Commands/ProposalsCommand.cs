@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -73,7 +74,8 @@ internal static class ProposalsCommand
         var table = new Table("MODEL", "?REVISION", ">SIZE", "?LICENCE", "?PROPOSED BY", "?WHEN", "STATE");
         foreach (var proposal in reply.Proposals)
             table.Add(
-                proposal.Name, DisplayFormatter.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
+                proposal.GetLabel(), DisplayFormatter.Abbreviate(proposal.Revision),
+                ByteSize.FormatCompact(proposal.Bytes),
                 DisplayFormatter.OrDash(proposal.Licence), proposal.Own
                     ? "this node" : text.FormatNode(proposal.ProposerName, proposal.Proposer),
                 DisplayFormatter.FormatAge(proposal.ProposedMs, text.Now), FormatState(proposal, text.IsTerminal));

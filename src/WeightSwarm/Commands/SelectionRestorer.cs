@@ -40,8 +40,8 @@ internal static class SelectionRestorer
             if (!request.Verify) session.PrintHint($"Only some files of {total.Model.Name} are in {total.Folder}.");
             throw failure;
         }
-        // The suffix identifies the files of the first selection only.
-        total.Model.Revision = total.Model.Revision.Split('+')[0];
+        // Both identify the files of the first selection only.
+        (total.Model.Revision, total.Model.Selection) = (total.Model.Revision.Split('+')[0], "");
         return total;
     }
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -81,7 +82,8 @@ internal static class SetNetworkRulesCommand
         var reply = await session.CallAsync(daemon => daemon.Client.SetModelCopiesAsync(request, daemon.Unary()));
         return session.Print(reply, text =>
         {
-            text.Field("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
+            text.Field(
+                "Model", ModelLabels.Format(reply.Name, reply.Selection, DisplayFormatter.Abbreviate(reply.Revision)));
             text.Field("Copies", $"{reply.TargetCopies} is the target"
                 + (reply.FollowsNetwork ? " (the network's default)" : ""));
             text.Notes(reply.Notes);

@@ -109,7 +109,7 @@ internal static class ShowModelCommand
     private static void WriteText(TextOutput text, ShowReply reply)
     {
         var model = reply.Model;
-        text.Field("Name", model.Name);
+        text.Field("Name", model.GetLabel());
         text.Field("Revision", model.Revision);
         var unlisted = UncataloguedModelMessages.Explain(model);
         text.Field("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
@@ -147,9 +147,10 @@ internal static class ShowModelCommand
         if (reply.Read is { } read) text.Field("Last read", LastReadTimesReport.Format(read, text.Now));
         if (reply.ProofKept)
             text.Field("Proof",
-                $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
+                $"'weightswarm show {ShellQuoting.Quote(model.GetLabel())} --proof' shows which commit the files " +
+                "belong to");
         WriteCommits(text, reply);
-        text.Field("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
+        text.Field("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.GetLabel())} --magnet' prints the link");
         text.Line();
         WriteFiles(text, reply.Files);
         text.Line();

@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
@@ -120,7 +121,7 @@ internal static class UnshareCommand
 
     private static void WriteText(TextOutput text, UnshareReply reply)
     {
-        text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
+        text.Line($"{reply.GetLabel(reply.Revision)} is no longer shared by this node");
         foreach (var effect in UnshareMessages.DescribeEffects(reply)) text.Line(effect);
         var knowsCopies = reply is { HasOtherCopies: true } and ({ OtherCopies: 0 } or { LastCommits.Count: 0 });
         if (reply is { Deletes: false, InDonation: true })

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -56,10 +57,10 @@ internal static class VerifyCommand
 
     private static void WriteModel(TextOutput text, VerifiedModel model)
     {
-        var read = $"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.Slices, "part")}, "
+        var read = $"{model.Model.GetLabel(model.Model.Revision)}: {Plural.Format(model.Slices, "part")}, "
             + ByteSize.FormatCompact(model.Bytes) + " read";
         if (model.SlicesDoubted > 0)
-            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.SlicesDoubted, "part")} " +
+            text.Line($"{model.Model.GetLabel(model.Model.Revision)}: {Plural.Format(model.SlicesDoubted, "part")} " +
                 "flagged earlier as possibly damaged, being re-verified and repaired");
         if (model.Bad.Count + model.BadFiles.Count == 0) text.Line($"{read}, no errors");
         if (model.Bad.Count > 0) WriteBadPieces(text, model, read);

@@ -32,7 +32,7 @@ internal static class WhyCommand
     private static void Write(TextOutput text, WhyReply reply, int? limit)
     {
         var model = reply.Model;
-        text.Line($"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}: the target is "
+        text.Line($"{model.GetLabel(DisplayFormatter.Abbreviate(model.Revision))}: the target is "
             + Plural.Format(model.TargetCopies, "copy", "copies")
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");

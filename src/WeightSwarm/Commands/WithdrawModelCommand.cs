@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
@@ -58,7 +59,7 @@ internal static class WithdrawModelCommand
 
     private static void WriteText(TextOutput text, WithdrawReply reply)
     {
-        var name = $"{reply.Name}@{reply.Revision}";
+        var name = reply.GetLabel(reply.Revision);
         if (reply.Others > 0)
         {
             text.Line($"{name} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} also added it");

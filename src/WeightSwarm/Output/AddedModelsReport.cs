@@ -57,14 +57,14 @@ internal static class AddedModelsReport
         var cautions = WeightMetadataPrinter.ListCautions(result.Facts);
         if (result is { Preserved: true, Holders: 0 }) cautions = cautions.Append("no complete copy is online");
         if (model.Arriving is { } arrival) cautions = cautions.Append(ModelStatusText.FormatArrival(arrival));
-        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, " +
+        text.Line($"{GetHeadline(result)} {model.GetLabel(DisplayFormatter.Abbreviate(model.Revision))}, " +
             string.Join("; ", cautions.Prepend(ByteSize.FormatCompact(model.Bytes))));
     }
 
     private static void Write(TextOutput text, AddResult result)
     {
         var model = result.Model;
-        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}");
+        text.Line($"{GetHeadline(result)} {model.GetLabel(DisplayFormatter.Abbreviate(model.Revision))}");
         text.Field("ID", model.InfoHashV2);
         text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}"
             + (text.ShowsDetails ? $", {Plural.Format(model.Slices, "part")}" : ""));
@@ -78,7 +78,7 @@ internal static class AddedModelsReport
                 + (isElsewhere ? "" : ", including this one"));
         text.Field("Copies", $"{model.TargetCopies} is the target" + (result.Proposed
             ? ", if the proposal is accepted; `weightswarm proposals` shows its status"
-            : $"; `weightswarm health {ShellQuoting.Quote(model.Name)}` shows how many exist"));
+            : $"; `weightswarm health {ShellQuoting.Quote(model.GetLabel())}` shows how many exist"));
         text.Notes(result.Notes);
     }
 

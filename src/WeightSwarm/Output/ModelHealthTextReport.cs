@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
@@ -17,7 +18,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     // Limits on a terminal: the rows of the table, and the lines of each list below it.
     private const int MaxRows = 20, MaxNotes = 5;
 
-    private readonly ModelNameFormatter _names = new(reply.Models.Select(model => (model.Name, model.Revision)));
+    private readonly ModelNameFormatter _names =
+        new(reply.Models.Select(model => (model.Name, model.Selection, model.Revision)));
     private readonly ILookup<string, string> _fullCommits =
         reply.Models.Where(model => model.Extent == "commit").ToLookup(model => model.Name, model => model.Revision);
 
@@ -242,7 +244,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var condition = model.GetCondition();
         var (state, cause) = (ModelStatusText.DescribeState(model), FormatCause(model));
-        var why = $"`weightswarm why {ShellQuoting.Quote(GetNamedCommit(model) ?? model.Name)}`";
+        var name = GetNamedCommit(model) ?? ModelLabels.Format(model.Name, model.Selection);
+        var why = $"`weightswarm why {ShellQuoting.Quote(name)}`";
         if (condition == ModelCondition.Checking) return state;
         if (condition == ModelCondition.Lost) return state + cause;
         var next = ModelStatusText.DescribeNextCopy(model, clock.GetUtcNow(), ms => FriendlyTime.Format(ms, clock));
@@ -277,7 +280,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         return $"{(model.Counted == 2 ? "a third" : "one more")} node could replace a lost copy: {Invite}";
     }
 
-    private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);
+    private string GetName(ModelHealth model) => _names.Format(model.Name, model.Selection, model.Revision);
 
     // In a suggested command, the name alone could lead to other weights.
     private static string? GetNamedCommit(ModelHealth model) =>

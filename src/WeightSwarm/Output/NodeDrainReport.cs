@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -61,7 +62,7 @@ internal static class NodeDrainReport
         var table = new Table("TRASH OF", "+>PARTS", ">SIZE", "+WHY", "COPIES ELSEWHERE", "DELETED");
         foreach (var item in trash)
             table.Add(
-                FormatName(item.Model, item.Revision), TableCell.FromNumber(item.Slices),
+                FormatName(item.Model, item.Selection, item.Revision), TableCell.FromNumber(item.Slices),
                 ByteSize.FormatCompact(item.Bytes), item.Reason,
                 item.Unproven > 0 ? $"{item.FewestCopies} known, not proven" : $"{item.FewestCopies} proven",
                 FormatTimeUntil(item.EmptiedMs, text.Now));
@@ -74,15 +75,16 @@ internal static class NodeDrainReport
             text.IsTerminal ? "HANDING OVER" : "GIVING UP", "+PARTS", ">SIZE", "+WHY", "ELSEWHERE", "+PHASE", "NOW");
         foreach (var release in releases)
             table.Add(
-                FormatName(release.Model, release.Revision),
+                FormatName(release.Model, release.Selection, release.Revision),
                 DisplayFormatter.FormatSliceRange(release.FirstSlice, release.LastSlice),
                 ByteSize.FormatCompact(release.Bytes), release.Reason, $"{release.Copies} of {release.Needed}",
                 release.Phase, release.WaitsFor);
         return table;
     }
 
-    private static string FormatName(string model, string revision) =>
-        revision.Length == 0 ? DisplayFormatter.Abbreviate(model) : $"{model}@{DisplayFormatter.Abbreviate(revision)}";
+    private static string FormatName(string model, string selection, string revision) => revision.Length == 0
+        ? DisplayFormatter.Abbreviate(model)
+        : ModelLabels.Format(model, selection, DisplayFormatter.Abbreviate(revision));
 
     private static string FormatTimeUntil(ulong unixMs, DateTimeOffset now)
     {

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Offline;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -59,7 +60,8 @@ internal static class OfflineDiskReport
         var table = new Table("NAME", "?REVISION", "?ID", "?>SIZE", ">FOUND", "STATE");
         foreach (var model in models)
             table.Add(
-                model.Entry?.Model ?? "-", DisplayFormatter.Abbreviate(model.Entry?.Revision ?? "-"),
+                ModelLabels.Format(model.Entry?.Model ?? "-", model.Selection),
+                DisplayFormatter.Abbreviate(model.Entry?.Revision ?? "-"),
                 DisplayFormatter.Abbreviate(model.Id),
                 FormatSize(model.Entry?.Bytes), FormatSize(model.PresentBytes), GetState(model, verified));
         text.Table(table);

@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
@@ -27,7 +28,7 @@ internal static class PublishedSitesReport
         var table = new Table("NAME", "?REVISION", "?ID", "?>SIZE", ">COPIES", "HEALTH", "?ORIGIN", "?SITE");
         foreach (var listed in output.Models)
             table.Add(
-                listed.Model.Name, DisplayFormatter.Abbreviate(listed.Model.Revision),
+                listed.Model.GetLabel(), DisplayFormatter.Abbreviate(listed.Model.Revision),
                 DisplayFormatter.Abbreviate(listed.Model.InfoHashV2), ByteSize.FormatCompact(listed.Model.Bytes),
                 $"{listed.Copies}", listed.Health.Length > 0 ? listed.Health : "-", listed.Vanished ? "vanished" : "-",
                 listed.Site.Split('#')[0]);
@@ -39,7 +40,7 @@ internal static class PublishedSitesReport
     {
         var model = found.Model;
         text.Line(
-            $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
+            $"{model.GetLabel(DisplayFormatter.Abbreviate(model.Revision))}, {ByteSize.FormatCompact(model.Bytes)}: " +
             $"{Plural.Format(found.Copies, "copy", "copies")}, {found.Health}");
         foreach (var warning in model.Warnings) text.Line($"  Warning: {warning}.");
         foreach (var file in found.MatchingFiles)

@@ -32,7 +32,7 @@ internal static class RestoreVerificationReport
 
     /// <summary>Formats NAME@REVISION, or the torrent's name for a magnet link, which has no revision.</summary>
     public static string FormatName(ModelInfo model) =>
-        model.Revision.Length > 0 ? $"{model.Name}@{model.Revision}" : $"the torrent {model.Name}";
+        model.Revision.Length > 0 ? model.GetLabel(model.Revision) : $"the torrent {model.Name}";
 
     private static void WriteText(TextOutput text, RestoreResult result)
     {

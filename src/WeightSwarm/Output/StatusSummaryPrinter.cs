@@ -31,7 +31,7 @@ internal static class StatusSummaryPrinter
         if (reply.Fetches.Count > MaxFetches)
             text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm jobs` lists them");
         foreach (var model in reply.Arriving.Take(MaxFetches))
-            text.Field("Arriving", $"{model.Name}, {ModelStatusText.FormatArrived(model.Arriving ?? new())}");
+            text.Field("Arriving", $"{model.GetLabel()}, {ModelStatusText.FormatArrived(model.Arriving ?? new())}");
         if (reply.Arriving.Count > MaxFetches)
             text.Field("Arriving", $"{reply.Arriving.Count - MaxFetches} more: `weightswarm ls` lists them");
         if (reply.Traffic?.DownLimitedBy is { Length: > 0 } down) text.Field("Download", down);
@@ -160,7 +160,7 @@ internal static class StatusSummaryPrinter
             : fetch.ExpectedMs == 0 ? ""
             : $", expected around {FriendlyTime.Format(fetch.ExpectedMs, clock)}"
                 + CopyProgressFormatter.FormatTimeLeft(fetch.ExpectedMs, clock.GetUtcNow());
-        return fetch.Name + progress + end + (fetch.Path.Length > 0 ? $"; {fetch.Path}" : "");
+        return fetch.GetLabel() + progress + end + (fetch.Path.Length > 0 ? $"; {fetch.Path}" : "");
     }
 
     private static string FormatNetwork(StatusReply reply) => reply.Network switch

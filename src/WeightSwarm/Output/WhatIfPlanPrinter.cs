@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -26,7 +27,7 @@ internal static class WhatIfPlanPrinter
             "NAME", "?REVISION", ">NOW", ">THEN", ">REPAIRED", ">?WANTED", "RISK", ">?TO COPY", ">?NOT PLACED");
         foreach (var model in reply.Models)
             table.Add(
-                model.Name, DisplayFormatter.Abbreviate(model.Revision), TableCell.FromNumber(model.CopiesNow),
+                model.GetLabel(), DisplayFormatter.Abbreviate(model.Revision), TableCell.FromNumber(model.CopiesNow),
                 TableCell.FromNumber(model.Median.Copies),
                 TableCell.FromNumber(model.Median.CopiesRepaired), TableCell.FromNumber(model.Median.TargetCopies),
                 TableCell.FromRisk(model.Median.Risk),
@@ -40,7 +41,7 @@ internal static class WhatIfPlanPrinter
             "NAME", "?REVISION", ">NOW", ">MEDIAN", ">?REPAIRED", "RISK", ">WORST", ">?REPAIRED", ">?WANTED", "RISK");
         foreach (var model in reply.Models)
             table.Add(
-                model.Name, DisplayFormatter.Abbreviate(model.Revision), TableCell.FromNumber(model.CopiesNow),
+                model.GetLabel(), DisplayFormatter.Abbreviate(model.Revision), TableCell.FromNumber(model.CopiesNow),
                 TableCell.FromNumber(model.Median.Copies),
                 TableCell.FromNumber(model.Median.CopiesRepaired), TableCell.FromRisk(model.Median.Risk),
                 TableCell.FromNumber(model.Worst.Copies),

@@ -14,6 +14,8 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// </summary>
 public sealed record SwarmView
 {
+    private ModelLabels? _labels;
+
     /// <summary>Increases with every change to the view, except a node going offline or coming back.</summary>
     public required long Version { get; init; }
     /// <summary>The node that this view belongs to.</summary>
@@ -39,7 +41,13 @@ public sealed record SwarmView
     /// </summary>
     internal bool IsSmall => Nodes.Count <= 16;
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
-    public required ImmutableArray<ModelView> Models { get; init; }
+    public required ImmutableArray<ModelView> Models
+    {
+        get;
+        init => (field, _labels) = (value, null);
+    }
+    /// <summary>The labels of <see cref="Models"/>. Only for reports.</summary>
+    public ModelLabels Labels => _labels ??= new(Models.Select(model => model.Entry));
     /// <summary>
     /// Replicas that do not count because they failed this node's audits. Each value is the time of the failure, in
     /// Unix milliseconds.

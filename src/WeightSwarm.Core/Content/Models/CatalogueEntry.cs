@@ -19,6 +19,19 @@ public sealed record CatalogueEntry
     /// </summary>
     public ModelFileSetCompleteness Completeness { get; init; }
 
+    /// <summary>
+    /// Which of its commit's weights it has, such as Q4_K_M; see <see cref="ModelLabels"/>. Empty for a whole commit,
+    /// in entries before 0.8, and in place of a text with unusual characters or more than 64.
+    /// </summary>
+    public string Selection
+    {
+        get => Completeness == ModelFileSetCompleteness.Commit ? "" : field;
+        init => field = ModelLabels.IsValidSelection(value) ? value : "";
+    } = "";
+
+    /// <summary>Whether other entries may have other weights of its commit.</summary>
+    public bool IsSelection => Completeness == ModelFileSetCompleteness.Selection || Selection.Length > 0;
+
     /// <summary>False if the files were chosen by a version before 0.3, which skipped all hidden files.</summary>
     public bool KeepsHiddenFiles { get; init; }
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>

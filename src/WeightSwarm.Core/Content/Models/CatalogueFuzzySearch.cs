@@ -76,7 +76,7 @@ public static class CatalogueFuzzySearch
                 yield return (CatalogueMatchKind.OtherRevision, ModelReferenceResolver.Find(address.Name, entries));
             yield return (CatalogueMatchKind.Source, entries.Where(entry => HasSource(entry, address.Name)));
             yield return (CatalogueMatchKind.Words,
-                substitutes.Where(entry => words.All(word => word.IsInName(entry.Model))));
+                substitutes.Where(entry => words.All(word => word.IsInLabel(entry))));
             yield return (CatalogueMatchKind.Relative,
                 entries.Where(entry => ListRelatives(entry).Contains(address.Name, StringComparer.OrdinalIgnoreCase)));
             yield return (CatalogueMatchKind.Words, substitutes);
@@ -86,7 +86,7 @@ public static class CatalogueFuzzySearch
     /// <summary>Lists what a search finds an entry by, besides its name and commits. Some may be empty.</summary>
     public static IEnumerable<string> ListKeywords(CatalogueEntry entry) =>
     [
-        entry.Repository, entry.Licence, .. entry.Tags, .. entry.Aliases.Names,
+        entry.Repository, entry.Selection, entry.Licence, .. entry.Tags, .. entry.Aliases.Names,
         .. entry.Aliases.Commits.Select(one => one.Model).Concat(entry.Attachments.Select(one => one.Model)).Distinct(),
         ModelReference.IsAddress(entry.Source) ? ModelReference.Parse(entry.Source).Name : "",
         entry.WeightMetadata?.Architecture ?? "", entry.WeightMetadata?.Dtypes is [var most, ..] ? most.Dtype : "",
@@ -128,12 +128,14 @@ public static class CatalogueFuzzySearch
             _parts = SplitName(_name);
         }
 
-        /// <summary>Whether the name contains the word, or has all of its parts: "8b_llama" fits Llama-3-8B.</summary>
-        public bool IsInName(string name) =>
-            IsIn(name) || _parts.All(part => SplitName(name).Contains(part, StringComparer.OrdinalIgnoreCase));
+        public bool IsInLabel(CatalogueEntry entry) => IsInName(entry.Model) || IsIn(entry.Selection);
 
         public bool Describes(CatalogueEntry entry) =>
             IsInName(entry.Model) || IsCommit(_text, entry) || ListKeywords(entry).Any(IsIn);
+
+        /// <summary>Whether the name contains the word, or has all of its parts: "8b_llama" fits Llama-3-8B.</summary>
+        private bool IsInName(string name) =>
+            IsIn(name) || _parts.All(part => SplitName(name).Contains(part, StringComparer.OrdinalIgnoreCase));
 
         private bool IsIn(string text) => text.Contains(_text, StringComparison.OrdinalIgnoreCase)
             || text.Contains(_name, StringComparison.OrdinalIgnoreCase);

@@ -25,14 +25,16 @@ public static class ModelNameHints
     }
 
     /// <summary>
-    /// Returns a distinct label for each entry: NAME@REVISION, or an info-hash prefix with details if several entries
-    /// have the same name and revision.
+    /// Returns a distinct label for each entry: NAME@REVISION[:SELECTION], or an info-hash prefix with details if
+    /// several entries have the same name and revision.
     /// </summary>
     public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<ModelCommit> entries)
     {
         var byName = entries.ToLookup(one => one.ShortName);
+        var labels = new ModelLabels(entries.Select(one => one.Entry));
         return entries.Select(entry => byName[entry.ShortName].Count() == 1 && entry.Revision != GitRef.Main
-            ? entry.ShortName
+            ? labels.GetSelection(entry.Entry) is [_, ..] selection && ModelName.IsCommit(entry.Revision.Split('+')[0])
+                ? ModelLabels.Format(entry.Model, selection, entry.Id[..12]) : entry.ShortName
             : entry.IsAttached ? entry.ExactName
             : $"{entry.ModelId.ToString()[..12]} ({entry.ShortName}, " +
                 $"{Plural.Format(entry.Files, "file", "files")}, {ByteSize.Format(entry.Bytes)})");

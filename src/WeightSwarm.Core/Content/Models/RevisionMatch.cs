@@ -22,13 +22,16 @@ internal sealed record RevisionMatch(
 
     public bool IsSubstitute { get; private init; }
 
+    /// <summary>Whether the tag is the label of an entry, which then stands for exactly its own files.</summary>
+    private bool IsLabel { get; init; }
+
     public bool FollowsMain => GitRef.Shorten(Reference.Revision) is "" or GitRef.Main;
 
     /// <summary>The revision that the name leads to; several if nothing decides between them.</summary>
     public ImmutableArray<ModelRevision> Preferred { get; private init; }
 
     /// <summary>The earlier revisions of main that may supply files.</summary>
-    public IEnumerable<ModelRevision> Earlier => (FollowsMain || IsSubstitute) && Preferred is [var main]
+    public IEnumerable<ModelRevision> Earlier => (FollowsMain || IsSubstitute) && !IsLabel && Preferred is [var main]
         ? MainHistory.ListEarlier(All.Where(one => one.Name == main.Name), main.Commit) : [];
 
     /// <summary>The matching commits. An exact revision beats its selections, and a name beats an alias.</summary>
@@ -62,6 +65,10 @@ internal sealed record RevisionMatch(
             && match.Commits.All(commit => commit.Entry.Source.Length > 0);
         if (!tagged.IsEmpty) match = match with { Matching = tagged, Tag = "" };
         else if (isDefaultTag) match = match with { Tag = "" };
+        // A quantisation is looked up in the file lists, because a whole commit may have it too.
+        else if (tag.Length > 0 && !GgufQuantisationSelector.IsQuantisation(tag)
+            && Narrow(match.Matching, commit => ModelLabels.HasSelection(commit.Entry, tag)) is [_, ..] labelled)
+            match = match with { Matching = labelled, Tag = "", IsLabel = true };
 
         var acceptsLatest = (revision == GitRef.Main || !tagged.IsEmpty) && scope.GetAddedMs is not null;
         var isDecided = match is { FollowsMain: true, Matching: [var first, ..] }

@@ -58,6 +58,9 @@ public static partial class GgufQuantisationSelector
                 ? tag.Value : ModelPath.GetFileName(model.Key)).Distinct(StringComparer.OrdinalIgnoreCase),
     ];
 
+    /// <summary>Whether a tag is exactly the name of a quantisation, such as Q4_K_M.</summary>
+    internal static bool IsQuantisation(string tag) => QuantisationRegex().Match(tag).Length == tag.Length;
+
     /// <summary>Returns the vision projector for the GGUF file <paramref name="weights"/>; null if none.</summary>
     public static string? FindProjectorFor(IEnumerable<string> paths, string weights) =>
         FindProjector(paths, ListTags([weights]).FirstOrDefault(""));

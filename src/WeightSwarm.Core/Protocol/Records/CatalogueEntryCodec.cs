@@ -40,6 +40,7 @@ internal static class CatalogueEntryCodec
             V1.Extent.Unconfirmed => ModelFileSetCompleteness.Unconfirmed,
             _ => ModelFileSetCompleteness.Unknown,
         },
+        Selection = body.Selection,
         InfoHashV1 = [.. body.InfoHashV1.Span],
         ManifestHash = new Hash256(body.ManifestHash.Span),
         MetainfoHash = new Hash256(body.MetainfoHash.Span),
@@ -153,7 +154,7 @@ internal static class CatalogueEntryCodec
         if (body.CalculateSize() > MaxBytesWithoutAliases) return body;
         body.Refs.AddRange(entry.Aliases.Refs.Select(CommitCodec.Map));
         body.OtherNames.AddRange(entry.Aliases.Names);
-        body.RepositoryId = entry.RepositoryId;
+        (body.RepositoryId, body.Selection) = (entry.RepositoryId, entry.Selection);
         AddWhatFits(body.OllamaLayers, entry.OllamaLayers);
         AddWhatFits(body.SourceTorrents, entry.Aliases.Torrents);
         AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(

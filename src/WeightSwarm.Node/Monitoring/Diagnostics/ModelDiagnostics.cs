@@ -64,9 +64,9 @@ internal sealed class ModelDiagnostics(
                 : SuggestRemedy(first, reach, portAdvice);
             var awaitsHolders = isLost && hasMoved?.Invoke(id) == true;
             if (!awaitsHolders && unshared?.Contains(id) == true && !ModelVerdictEvaluator.MayRefetch(first.Model))
-                remedies = AddWithdrawal(remedies, first.Health, context);
+                remedies = AddWithdrawal(remedies, first.Health, view.Labels, context);
             // Problems of one kind must differ in what they are about.
-            var about = index == groups.Count - 1 ? "" : first.Health.Entry.Model;
+            var about = index == groups.Count - 1 ? "" : view.Labels.GetLabel(first.Health.Entry);
             yield return DescribeAtRisk(view, [.. group], about, remedies, isNextStep);
         }
         if (HandoverCheck.CreateNote(reach, verdicts) is { } handover) yield return handover;
@@ -105,7 +105,7 @@ internal sealed class ModelDiagnostics(
             .Where(m => m.Origin.HasChanged && (isFounder || m.Holders.Any(holder => holder.Node == view.Self)))
             .OrderByDescending(m => m.Origin.Verdict!.SinceMs).ToList();
         if (changed.Count == 0) return null;
-        List<string> names = [.. changed.Select(m => m.Entry.Model).Distinct()];
+        List<string> names = [.. changed.Select(m => view.Labels.GetLabel(m.Entry)).Distinct()];
         var others = names.Count > 1 ? $"; other changed models: {SentenceFormatter.JoinFirst(names[1..])}" : "";
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
@@ -126,13 +126,13 @@ internal sealed class ModelDiagnostics(
     private static Diagnostic DescribeAtRisk(
         SwarmView view, List<RatedModel> models, string about, RemedyList remedies, bool isNextStep)
     {
-        var (verdict, names) = (models[0].Verdict, models.ConvertAll(m => m.Health.Entry.Model));
+        var (verdict, names) = (models[0].Verdict, models.ConvertAll(m => view.Labels.GetLabel(m.Health.Entry)));
         var kind = isNextStep ? ModelRiskMessages.FirstCopy
             : ModelRiskMessages.GetKind(verdict.Condition, models.Count);
         var text = isNextStep ? $"There is only one copy of {SentenceFormatter.JoinFirst(names)} so far"
-            : ModelRiskMessages.Describe(verdict.Condition, models.ConvertAll(m => m.Health));
+            : ModelRiskMessages.Describe(verdict.Condition, models.ConvertAll(m => m.Health), view.Labels);
         if (models[0].IsLastAnywhere)
-            (kind, text) = ModelRiskMessages.DescribeVanished(models.ConvertAll(m => m.Model), view.Policy);
+            (kind, text) = ModelRiskMessages.DescribeVanished(models.ConvertAll(m => m.Model), view);
         if (verdict.Obstacle.Length > 0)
             text += models.TrueForAll(m => m.Verdict.Obstacle == verdict.Obstacle) ? $", because {verdict.Obstacle}"
                 : $"; for {names[0]}, that is because {verdict.Obstacle}";
@@ -141,14 +141,14 @@ internal sealed class ModelDiagnostics(
                 command => $"That is for {names[0]}; {command} has the remedy for each model",
                 "Each model's page has its own choices"));
         return new Diagnostic(kind, about, text, remedies) { IsNextStep = isNextStep }
-            .WithItems([.. models.Select(m => (m.Health.Entry.Model, m.State))]);
+            .WithItems([.. names.Zip(models, (name, m) => (name, m.State))]);
     }
 
     private static RemedyList SuggestRemedy(RatedModel model, PeerReachability reach, string portAdvice)
     {
         var (entry, verdict) = (model.Health.Entry, model.Verdict);
-        var show = new RemedyAction(
-            RemedyActionKind.ShowModel, $"why {ShellQuoting.Quote(entry.Model)}", $"Show {entry.Model}")
+        var name = reach.View.Labels.GetLabel(entry);
+        var show = new RemedyAction(RemedyActionKind.ShowModel, $"why {ShellQuoting.Quote(name)}", $"Show {name}")
         {
             Subjects = [$"{entry.ModelId}"],
         };
@@ -172,9 +172,10 @@ internal sealed class ModelDiagnostics(
     }
 
     /// <summary>Adapts the remedy for a model that the owner has removed from this node on purpose.</summary>
-    private static RemedyList AddWithdrawal(RemedyList remedies, ModelHealth health, AdviceContext context)
+    private static RemedyList AddWithdrawal(
+        RemedyList remedies, ModelHealth health, ModelLabels labels, AdviceContext context)
     {
-        var (id, name) = ($"{health.Entry.ModelId}", health.Entry.Model);
+        var (id, name) = ($"{health.Entry.ModelId}", labels.GetLabel(health.Entry));
         if (health.WeightsRisk != ModelLossRisk.Lost)
             return health.Leaving == health.Counted
                 ? remedies.Or(RiskyRemedy.Withdraw(id, name, context.CanCurate)) : remedies;

@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.State.Diagnostics;
 
@@ -24,10 +24,10 @@ internal static class ModelRiskMessages
         EscalationTitle = condition == ModelCondition.Lost ? "model lost" : null,
     };
 
-    public static string Describe(ModelCondition condition, IReadOnlyList<ModelHealth> models)
+    public static string Describe(ModelCondition condition, IReadOnlyList<ModelHealth> models, ModelLabels labels)
     {
         const string NoCopy = "no node has a copy that can be relied on";
-        var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => model.Entry.Model)]);
+        var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => labels.GetLabel(model.Entry))]);
         var (isOne, state) = (models.Count == 1, $"{names} {DescribeState(condition, models.Count)}");
         var left = models.All(model => model.Leaving == model.Counted) ? "none" : "too few";
         return condition switch
@@ -46,11 +46,11 @@ internal static class ModelRiskMessages
 
     /// <summary>Returns the kind and the text for models that have one copy and have vanished at the origin.</summary>
     public static (DiagnosticKind Kind, string Text) DescribeVanished(
-        IReadOnlyList<ModelView> models, ReplicationPolicy policy)
+        IReadOnlyList<ModelView> models, SwarmView view)
     {
         const string OneBrief = "a vanished model has only one copy";
-        var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => model.Entry.Model)]);
-        var (brief, origin) = models is [var only] ? (OneBrief, OriginStatusMessages.Format(only, policy))
+        var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => view.Labels.GetLabel(model.Entry))]);
+        var (brief, origin) = models is [var only] ? (OneBrief, OriginStatusMessages.Format(only, view.Policy))
             : ($"{models.Count} vanished models have only one copy", "have vanished from their sources");
         return (
             DiagnosticKinds.ModelAtRisk with { Brief = brief, ItemBrief = OneBrief },

@@ -72,7 +72,7 @@ public sealed class ModelVerdictEvaluator(
 
     private RemedyList SuggestRecovery(ModelView model, RemedyList forSpace)
     {
-        var (id, name) = ($"{model.Entry.ModelId}", model.Entry.Model);
+        var (id, name) = ($"{model.Entry.ModelId}", reach.View.Labels.GetLabel(model.Entry));
         var awaitsHolders = hasMoved?.Invoke(model.Entry.ModelId) == true;
         return awaitsHolders || !MayRefetch(model) ? LostModelRemedy.Format(id, awaitsHolders, name, context.CanCurate)
             : LostModelRemedy.FormatHosted(id, name, OriginStatusMessages.GetHost(model, reach.View.Policy), forSpace);

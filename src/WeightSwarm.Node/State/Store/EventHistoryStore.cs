@@ -35,8 +35,13 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
         }
     }
 
-    internal static HistoryEvent CreateEvent(CatalogueEntry entry) =>
-        new() { Model = entry.Model, Revision = entry.Revision, InfoHashV2 = entry.ModelId.ToString() };
+    internal static HistoryEvent CreateEvent(CatalogueEntry entry) => new()
+    {
+        Model = entry.Model,
+        Revision = entry.Revision,
+        Selection = entry.Selection,
+        InfoHashV2 = entry.ModelId.ToString(),
+    };
 
     /// <summary>Adds events and replaces <see cref="States"/>. Both are saved together, so no event repeats.</summary>
     internal void Add(IEnumerable<HistoryEvent> events, ImmutableDictionary<string, HistoryState> states)

@@ -21,7 +21,7 @@ internal sealed record MemberTransfer(string Model, long BytesDone, long Bytes)
         if (snapshot?.GetReachability(now) is { } reach)
             foreach (var model in reach.View.Models)
                 foreach (var claims in model.Claims.GroupBy(claim => claim.Node))
-                    if (reach.IsOnline(claims.Key) && Measure(model, claims) is { } transfer)
+                    if (reach.IsOnline(claims.Key) && Measure(reach.View, model, claims) is { } transfer)
                         found.Add((claims.Key, transfer));
         return found.ToLookup(each => $"{each.Node}", each => each.Transfer);
     }
@@ -37,7 +37,7 @@ internal sealed record MemberTransfer(string Model, long BytesDone, long Bytes)
             : Html.Of($"""<p class="small">And {transfers.Count - MaxShown} more.</p>"""))}
         """);
 
-    private static MemberTransfer? Measure(ModelView model, IGrouping<NodeId, FetchClaim> claims)
+    private static MemberTransfer? Measure(SwarmView view, ModelView model, IGrouping<NodeId, FetchClaim> claims)
     {
         var held = model.Holders.FirstOrDefault(holder => holder.Node == claims.Key)?.Verified ?? SliceSet.Empty;
         var running = claims.Where(claim => !held.Contains(claim.Slice)).ToList();
@@ -46,6 +46,6 @@ internal sealed record MemberTransfer(string Model, long BytesDone, long Bytes)
             model.Entry,
             slice => held.Contains(slice) ? 100 : running.Find(claim => claim.Slice == slice)?.ProgressPercent,
             isPinned: false, counter: null);
-        return new MemberTransfer(model.Entry.Model, progress.BytesDone, model.Entry.Bytes);
+        return new MemberTransfer(view.Labels.GetLabel(model.Entry), progress.BytesDone, model.Entry.Bytes);
     }
 }

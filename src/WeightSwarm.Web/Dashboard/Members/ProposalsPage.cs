@@ -50,7 +50,7 @@ internal sealed class ProposalsPage(
 
     private Html Render(ProposalInfo proposal, DashboardActionControls controls) => Html.Of($"""
         <li class="entry" data-key="{proposal.InfoHashV2} {proposal.Proposer}">
-        <div><b><bdi>{proposal.Name}</bdi></b>
+        <div><b><bdi>{proposal.GetLabel()}</bdi></b>
         <p class="small">{ByteSize.Format(proposal.Bytes)} · {proposal.Licence} · proposed by
         <bdi>{(proposal.Own ? "this node" : NodeName.Format(proposal.ProposerName, proposal.Proposer))}</bdi>
         {DashboardTimeFormatter.FormatAge(proposal.ProposedMs, clock.Time.GetLocalNow())}</p>

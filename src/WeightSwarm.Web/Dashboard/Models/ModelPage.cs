@@ -51,7 +51,7 @@ internal sealed class ModelPage(
         // Some files of a lost model may be within the parts that are left.
         var linksFiles = controls.IsOwner && (hasSource || show.Holders.Any(holder => holder.Online));
         var withdrawal = controls.IsOwner ? await withdrawals.RenderCardAsync(shown, cancellation) : Html.None;
-        return new DashboardPage(name, Html.Of($"""
+        return new DashboardPage(view.Labels.GetLabel(found.Entry), Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             {ModelStatusHeadline.Render(show, copies, controls, now)}
             {Html.Each(ModelWarnings.ListOthers(named.Others), other => Html.Of($"<p>Note: {other}.</p>"))}

@@ -20,7 +20,7 @@ internal static class ModelStatusHeadline
         return Html.Of($"""
             <section class="answer model-answer {GetCssClass(health?.GetRisk())}" aria-labelledby="answer">
             <p class="small"><a href="/models">All models</a></p>
-            <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
+            <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.GetLabel()[slash..]}</bdi></h1>
             {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
                 <p class="lead">{DescribeHealth(health)}</p>
                 {ModelReplicaCountDiagram.Render(health, show.Read)}

@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -32,7 +33,7 @@ internal static class UnsharePage
     }
 
     private static Html RenderWaiting(UnshareReply preview) => Html.Of($"""
-        <div><h3><bdi>{preview.Name}</bdi></h3>{DashboardActionControls.Hidden("model", preview.InfoHashV2)}
+        <div><h3><bdi>{preview.GetLabel()}</bdi></h3>{DashboardActionControls.Hidden("model", preview.InfoHashV2)}
         {RenderEffects(preview)}
         {(preview.Folders.Count == 0 ? Html.None : Html.Of($"""
             <p>The network immediately loses the copy in your own folder, even if it is the last one.</p>
@@ -42,13 +43,13 @@ internal static class UnsharePage
         """);
 
     private static Html RenderDeletion(UnshareReply preview) => Html.Of($"""
-        <div><h3><bdi>{preview.Name}</bdi></h3>{DashboardActionControls.Hidden("model", preview.InfoHashV2)}
+        <div><h3><bdi>{preview.GetLabel()}</bdi></h3>{DashboardActionControls.Hidden("model", preview.InfoHashV2)}
         <p>{UnshareMessages.DescribeDeletion(preview)}</p>
         <p class="{(UnshareConsent.MayLoseData(preview) ? "loss" : "safe")}">{(
             UnshareMessages.DescribeOtherCopies(preview))}</p>
         {(!UnshareConsent.MayLoseData(preview) ? Html.None : Html.Of($"""
             <label class="choice"><input type="checkbox" name="accept-loss" value="{preview.InfoHashV2}" required>
-            I accept that {preview.Name} may be lost permanently</label>
+            I accept that {preview.GetLabel()} may be lost permanently</label>
             """))}</div>
         """);
 
@@ -56,7 +57,7 @@ internal static class UnsharePage
         new("Removed", Html.Of($"""
         <h1 class="title">No longer shared by this node</h1>
         <div class="stack">{Html.Each(replies, reply => Html.Of($"""
-            <div class="card"><h2><bdi>{reply.Name}</bdi></h2>
+            <div class="card"><h2><bdi>{reply.GetLabel()}</bdi></h2>
             {RenderEffects(reply)}
             {(reply.Rule == 0 ? Html.None : RenderRule(reply))}</div>
             """))}

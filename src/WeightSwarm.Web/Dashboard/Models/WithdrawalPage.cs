@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -19,7 +20,7 @@ internal static class WithdrawalPage
         ConfirmationPage.Render(
             $"Withdraw {Summarise(previews)}?",
             Html.Each(previews, one => Html.Of($"""
-                {(previews.Count == 1 ? Html.None : Html.Of($"<h3><bdi>{one.Name}</bdi></h3>"))}
+                {(previews.Count == 1 ? Html.None : Html.Of($"<h3><bdi>{one.GetLabel()}</bdi></h3>"))}
                 {RenderRevision(one)}{RenderEffects(one)}
                 """)),
             "withdraw", "Withdraw from the catalogue", ConfirmationPage.RenderSubjects(subjects));
@@ -28,7 +29,7 @@ internal static class WithdrawalPage
         new("Withdrawn", Html.Of($"""
             <h1 class="title">Withdrawn</h1>
             <div class="stack">{Html.Each(replies, reply => Html.Of($"""
-                <div class="card"><h2><bdi>{reply.Name}</bdi></h2>
+                <div class="card"><h2><bdi>{reply.GetLabel()}</bdi></h2>
                 {RenderRevision(reply)}{RenderEffects(reply)}
                 {(reply.OnlyCommit || !isHere(reply.InfoHashV2) ? Html.None : DashboardActionControls.Owner.Form(
                     "review-removal", "Remove from this node…", command: "",

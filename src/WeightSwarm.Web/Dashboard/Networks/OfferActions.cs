@@ -29,7 +29,7 @@ internal sealed class OfferActions(OfferHandler offers) : IHttpRouteProvider
     private static bool CanAsk(OfferInfo model) => model.GetState() == OfferState.NotOffered && model.SlicesHeld > 0;
 
     private static Html Render(OfferInfo model) => Html.Of($"""
-        <li class="job" data-key="{model.InfoHashV2}"><bdi>{model.Name}</bdi>
+        <li class="job" data-key="{model.InfoHashV2}"><bdi>{model.GetLabel()}</bdi>
         <p class="small">{ByteSize.Format(model.Bytes)} ·
         {model.Revision[..Math.Min(model.Revision.Length, RevisionLength)]}</p>
         {DashboardActionControls.Owner.Form("offer", "Offer it", command: "", Html.Of($"""

@@ -32,7 +32,7 @@ internal static class ModelList
                   data-key="{row.Model.InfoHashV2}">
                 {(!controls.IsOwner || !IsCatalogued(row.Model) ? Html.None : Html.Of($"""
                     <input type="checkbox" class="pick" form="selection" name="model" value="{row.Model.InfoHashV2}"
-                        data-bytes="{row.Model.Bytes}" aria-label="Select {row.Model.Name}" autocomplete="off">
+                        data-bytes="{row.Model.Bytes}" aria-label="Select {row.Model.GetLabel()}" autocomplete="off">
                     """))}
                 <div class="name">{RenderName(row.Model)}
                 <p class="small">{Describe(row, now)}</p>
@@ -67,7 +67,7 @@ internal static class ModelList
     private static Html RenderName(ModelInfo model)
     {
         var slash = model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
-        var name = Html.Of($"<bdi><span>{model.Name[..slash]}</span>{model.Name[slash..]}</bdi>");
+        var name = Html.Of($"<bdi><span>{model.Name[..slash]}</span>{model.GetLabel()[slash..]}</bdi>");
         return IsCatalogued(model) ? Html.Of($"""<a href="/models/{model.InfoHashV2}">{name}</a>""") : name;
     }
 

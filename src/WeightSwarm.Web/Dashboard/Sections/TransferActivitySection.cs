@@ -25,9 +25,9 @@ internal static class TransferActivitySection
             """);
 
     private static Html Render(FetchInfo fetch, DateTimeOffset now) => Html.Of($"""
-        <li data-key="{fetch.Name} {fetch.Revision}"><bdi>{fetch.Name}</bdi>
+        <li data-key="{fetch.Name} {fetch.Revision}"><bdi>{fetch.GetLabel()}</bdi>
         <progress max="100" value="{(fetch.Bytes == 0 ? 0 : 100.0 * fetch.BytesDone / fetch.Bytes)}"
-            aria-label="{fetch.Name}"></progress>
+            aria-label="{fetch.GetLabel()}"></progress>
         <p class="small">{ByteSize.Format(fetch.BytesDone)} of {ByteSize.Format(fetch.Bytes)}{(fetch.WaitsFor.Length > 0
             ? $". Waiting: {fetch.WaitsFor}" : CopyProgressFormatter.FormatTimeLeft(fetch.ExpectedMs, now))}</p></li>
         """);

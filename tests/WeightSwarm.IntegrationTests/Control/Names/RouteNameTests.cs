@@ -114,9 +114,14 @@ public sealed partial class RouteNameTests : IAsyncLifetime
         // The page shows no IDs, so the row compares the names in its events.
         await Matrix.CheckAsync(
             "/history?model=NAME",
-            form => form.IsError ? NotFound : form.Matches is { } found ? All[found.Split(' ')[0]].Source.Name : null,
+            form => form.IsError ? NotFound : form.Matches is { } found ? Join(found.Split(' ').Select(GetName)) : null,
             name => SendAsync($"{All.EndpointUrl}/history?model={Uri.EscapeDataString(name)}", body =>
-                string.Join(' ', EventSubject().Matches(Decode(body)).Select(one => one.Groups[1].Value).Distinct())));
+                Join(EventSubject().Matches(Decode(body)).Select(one => one.Groups[1].Value))));
+
+        static string Join(IEnumerable<string> all) => string.Join(' ', all.Distinct().Order(StringComparer.Ordinal));
+
+        string GetName(string label) =>
+            All[label].Source.Name + label[^1] switch { '4' => ":Q4_K_M", '8' => ":Q8_0", _ => "" };
     }
 
     // A client that asks for a whole substitute ID files the reply under it. Without one, it asks for main.
