@@ -44,7 +44,10 @@ public sealed class UnshareHandler(
         var isFormer = reply.GetState() == ModelState.Local && reply.Folders.Count == 0
             && store.Membership.ListFormerModels().Contains(entry.ModelId);
         // The rule comes first, so that the planner does not fetch the model again.
-        reply.Rule = (uint)AddRule(entry, reply.GetState() == ModelState.Active);
+        var coversName = reply.GetState() == ModelState.Active
+            && MeansWholeName(request.Model, entry, await lookup.ListCataloguedAsync(cancellation));
+        reply.Rule = (uint)AddRule(entry, coversName);
+        await rules.PublishAsync(cancellation);
         reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
         pins.Set(entry.ModelId, isPinned: false);
         await replicas.UnshareAsync(entry.ModelId, reply.Deletes);
@@ -66,16 +69,27 @@ public sealed class UnshareHandler(
     public int? FindRule(CatalogueEntry entry) => store.Unshared.GetRule(entry.ModelId)
         ?? rules.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
 
+    /// <summary>
+    /// Whether removing an entry may decline its name, and so its future revisions. It may not if that would also
+    /// decline another catalogued entry, or the quantisations beside the one that the user named.
+    /// </summary>
+    internal static bool MeansWholeName(string text, CatalogueEntry entry, IEnumerable<CatalogueEntry> catalogue)
+    {
+        var isOnlyEntry = !catalogue.Any(other => other.ModelId != entry.ModelId
+            && other.Model.Equals(entry.Model, StringComparison.OrdinalIgnoreCase));
+        return isOnlyEntry && (!entry.IsSelection || text.Equals(entry.Model, StringComparison.OrdinalIgnoreCase));
+    }
+
     private static ModelDeclineRule CreateRule(CatalogueEntry entry) =>
         ModelDeclineRuleStore.CreateUnshareRule(entry.Model);
 
     /// <summary>
-    /// Adds a decline rule, so that this node does not fetch the model again. The rule stays local if the model is not
-    /// in the catalogue, because publishing it would reveal the model's name.
+    /// Adds a decline rule, so that this node does not fetch the model again. A rule for the name is published,
+    /// so <paramref name="coversName"/> must be false for a model that is not in the catalogue.
     /// </summary>
-    private int AddRule(CatalogueEntry entry, bool isCatalogued)
+    private int AddRule(CatalogueEntry entry, bool coversName)
     {
-        if (!isCatalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
+        if (!coversName || entry.Model.Length > ModelDeclineRule.MaxNameLength
             || rules.TryDecline(CreateRule(entry)) is not { } rule)
             return store.Unshared.AddWithLocalRule(entry.ModelId);
         store.Unshared.Add(entry.ModelId, rule);

@@ -23,6 +23,7 @@ public sealed class ModelDeclineRuleService(
 
     private readonly Lock _lock = new();
     private readonly AsyncLock _publishing = new();
+    private volatile bool _mayHaveModelRules = true;
 
     /// <inheritdoc/>
     protected override long IntervalMs => 5_000;
@@ -93,21 +94,28 @@ public sealed class ModelDeclineRuleService(
 
     /// <summary>
     /// Gives this node's planner and its peers, which have no file lists, a rule for each catalogued model that matches
-    /// a hash. The hashes themselves are never published.
+    /// a hash, or that <c>unshare</c> removed by itself. The hashes themselves are never published.
     /// </summary>
     public async Task PublishAsync(CancellationToken cancellation)
     {
         using var locked = await _publishing.EnterAsync(cancellation);
-        var view = hashes.IsEmpty ? null : await swarm.GetViewAsync(cancellation);
-        var rules = (view?.Models ?? []).SelectMany(model => hashes.Match(model.Entry).Take(1).Select(
-            stored => stored.Rule with { ModelPrefix = ModelDeclineRule.GetPrefix(model.Entry.ModelId) })).ToList();
+        var unshared = store.Unshared.ListLocalRules().Select(rule => rule.Model).ToHashSet();
+        _mayHaveModelRules = !hashes.IsEmpty || unshared.Count > 0;
+        var models = (_mayHaveModelRules ? await swarm.GetViewAsync(cancellation) : null)?.Models ?? [];
+        // A record has room for only the first rules, and those for hashes also forbid relaying.
+        var rules = models.SelectMany(model => hashes.Match(model.Entry).Take(1), (model, one) => (model, one.Rule))
+            .Concat(models.Where(model => unshared.Contains($"{model.Entry.ModelId}"))
+                .Select(model => (model, Rule: ModelDeclineRuleStore.CreateUnshareRule(name: ""))))
+            .Select(one => one.Rule with { ModelPrefix = ModelDeclineRule.GetPrefix(one.model.Entry.ModelId) })
+            .ToList();
         if (rules.SequenceEqual(description.DeclinedModels)) return;
         description.DeclinedModels = rules;
         description.Refresh();
     }
 
     /// <inheritdoc/>
-    protected override Task RunOnceAsync(CancellationToken stopping) => PublishAsync(stopping);
+    protected override Task RunOnceAsync(CancellationToken stopping) =>
+        _mayHaveModelRules || !hashes.IsEmpty ? PublishAsync(stopping) : Task.CompletedTask;
 
     private static void Check(ModelDeclineRule rule)
     {
@@ -123,6 +131,10 @@ public sealed class ModelDeclineRuleService(
         if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
             throw new CommandException(ErrorCode.BadName,
                 $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
+        if (rule.Name.Contains(':', StringComparison.Ordinal))
+            throw new CommandException(ErrorCode.BadName,
+                $"--name '{rule.Name}' cannot match any model, because a name covers all of its quantisations: to " +
+                "decline only one, give it to `weightswarm unshare`");
         if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
             throw new CommandException(
                 ErrorCode.BadHazard, $"--hazard '{rule.Hazard}' is unknown: use one of {string.Join(", ", _hazards)}");

@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.State.Store;
 public sealed class UnsharedModelStore(Database database)
 {
     /// <summary>
-    /// Rule numbers from this one up denote local rules. These refuse one model each, are not published, and do not
-    /// count towards the maximum number of rules.
+    /// Rule numbers from this one up denote local rules. These refuse one model each, and do not count towards the
+    /// maximum number of rules. Other nodes learn of one only while its model is in the catalogue.
     /// </summary>
     public const int FirstLocalRule = 100_001;
 
@@ -32,7 +32,7 @@ public sealed class UnsharedModelStore(Database database)
         return (int)session.GetMeta(MetaKey.Unshared.For(model))!.Value;
     });
 
-    /// <summary>Lists the unpublished rules that each stop sharing one model (id in hex), in numerical order.</summary>
+    /// <summary>Lists the local rules that each stop sharing one model (id in hex), in numerical order.</summary>
     public IReadOnlyList<(int Number, string Model)> ListLocalRules() => database.Read(session => session.Query(
         $"SELECT value, substr(key, {MetaKey.Unshared.Name.Length + 1}) FROM meta WHERE {MetaKey.Unshared.Condition} "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));

@@ -1,6 +1,8 @@
+using System.Text.RegularExpressions;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
@@ -105,7 +107,52 @@ public sealed class FileSelectionTests
             Assert.Equal(["m-Q4_K_M.gguf"], Directory.GetFiles(tagged).Select(Path.GetFileName));
             Assert.Equal(["m-Q8_0.gguf"], Directory.GetFiles(matched).Select(Path.GetFileName));
             (await swarm[0].RunAsync(["restore", "org/m:Q2_K", tagged, .. from])).Failed(3, "no-such-file");
-            (await swarm[0].RunAsync(["restore", "org/m", tagged, .. from])).Failed(2, "ambiguous");
+
+            var both = await swarm[0].AskAsync(["restore", "org/m", tagged, .. from]);
+            Assert.Equal(["m-Q4_K_M.gguf", "m-Q8_0.gguf"], Directory.GetFiles(tagged).Select(Path.GetFileName).Order());
+            Assert.Equal(2, both.GetProperty("files").GetInt32());
+            File.Delete(Path.Combine(tagged, index == 0 ? "m-Q4_K_M.gguf" : "m-Q8_0.gguf"));
+            Assert.Equal(
+                (int)ExitCode.VerificationFailed,
+                (await swarm[0].RunAsync(["restore", "org/m", tagged, "--verify", .. from])).ExitCode);
+        }
+    }
+
+    [Fact]
+    public async Task Quantisations_AreToldApart_AndRemovedOneByOne()
+    {
+        const string Kept = "org/m:Q4_K_M", Removed = "org/m:Q8_0";
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        foreach (var (seed, tag) in "Q4_K_M Q8_0".Split(' ').Index())
+            ModelFolder.Write(swarm.At("hub"), $"m-{tag}.gguf", 100_000, seed);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m", swarm.At("hub")));
+        await swarm.DonateAsync(0, "100MB");
+        foreach (var name in new[] { Kept, Removed }) await swarm[0].AskAsync("add", name, "--hub", hub.Url, "--force");
+        using var browser = new HttpClient { BaseAddress = new($"http://127.0.0.1:{swarm[0].HttpPort}") };
+
+        foreach (var command in new[] { "ls", "health", "history" })
+            await swarm.UntilAsync(async () => await ListLabelsAsync(command) == $"{Kept} {Removed}", command);
+        Assert.Equal(Removed, await ListLabelsAsync("find", "Q8_0"));
+        Assert.Equal(Removed, await ListLabelsAsync("history", "Q8_0"));
+        var found = await browser.GetStringAsync("/models?q=Q8_0");
+        Assert.Contains("m:Q8_0", found, StringComparison.Ordinal);
+        Assert.DoesNotContain("Q4_K_M", found, StringComparison.Ordinal);
+
+        var removal = await swarm[0].AskAsync("unshare", Removed, "--now", "--yes");
+
+        var kept = (await swarm[0].AskAsync("pin", Kept)).GetProperty("models")[0].GetProperty("info_hash_v2");
+        Assert.DoesNotContain("Allow it", await browser.GetStringAsync($"/models/{kept}"), StringComparison.Ordinal);
+        Assert.Equal(Removed, await ListLabelsAsync("declined"));
+        Assert.Contains("declines", (await swarm[0].RunAsync("pin", Removed)).Error, StringComparison.Ordinal);
+        (await swarm[0].RunAsync("decline", "--name", Kept)).Failed(2, "bad-name", "unshare");
+        await swarm[0].AskAsync("accept", removal.GetProperty("rule").ToString());
+        await swarm[0].AskAsync("pin", Removed);
+
+        async Task<string> ListLabelsAsync(params string[] command)
+        {
+            var text = (await CommandLineUnderTest.RunAsync(["--state", swarm[0].State, .. command])).Output;
+            return string.Join(' ', new[] { Kept, Removed }.Where(name => Regex.IsMatch(
+                text, name.Replace(":", "(@[0-9a-f]+)?:", StringComparison.Ordinal))));
         }
     }
 
