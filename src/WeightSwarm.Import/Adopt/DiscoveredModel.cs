@@ -65,9 +65,6 @@ public sealed record DiscoveredModel
     /// <summary>Files known to be missing.</summary>
     public ImmutableArray<string> Missing { get; init; } = [];
 
-    /// <summary>Small files that no longer match their commit, and so are not among the <see cref="Files"/>.</summary>
-    public ImmutableArray<string> Edited { get; init; } = [];
-
     /// <summary>Why the model cannot be shared as is, apart from missing files; empty if it can.</summary>
     public string Problem { get; init; } = "";
 

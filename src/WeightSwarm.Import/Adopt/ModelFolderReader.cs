@@ -43,22 +43,19 @@ internal static class ModelFolderReader
                 return found with { Missing = broken, HasWeights = true };
             var plan = AddModelPlan.Create(new AddModelRequest(path, new AddOptions()), cancellation);
             var inspection = ModelInspector.Inspect(plan.Scan, cancellation);
-            found = found with
+            return found with
             {
                 Revision = plan.Revision,
-                IsCompleteCommit = plan.Extent == ModelFileSetCompleteness.Commit,
+                IsCompleteCommit = plan.Extent == ModelFileSetCompleteness.Commit && !plan.Scan.Files.Any(IsEdited),
                 PrivateReason = ExplainPrivate(plan),
                 Licence = plan.Licence,
                 Files = [.. plan.Scan.Files.Select(Describe)],
-                Edited = [.. plan.Scan.Files.Where(file => plan.Revision.Length > 0 && IsEdited(file))
-                    .Select(file => file.Path)],
                 Missing =
                     [.. inspection.MissingShards.Union(
                         HubCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
                 HasWeights = inspection.WeightMetadata.ShardsExpected > 0,
                 Problem = inspection.Errors.IsEmpty ? "" : $"broken: {inspection.Errors[0]}",
             };
-            return found.HasWeights ? found.Without(file => found.Edited.Contains(file.Path)) : found;
 
             string DescribeUnfinished(string unfinished) =>
                 HubCommitFileList.Load(source.Path, source.Commit)?.FindPath(
@@ -82,6 +79,7 @@ internal static class ModelFolderReader
         return new(file.Path, file.FullPath, file.Bytes, sha256);
     }
 
+    /// <summary>Whether a small file differs from the one that was downloaded.</summary>
     private static bool IsEdited(ScannedFile file)
     {
         if (file.Bytes > CommitAttachment.MaxFileBytes || WeightFiles.IsWeights(file.Path, file.Bytes)) return false;

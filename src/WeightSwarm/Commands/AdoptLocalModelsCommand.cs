@@ -72,10 +72,6 @@ internal static class AdoptLocalModelsCommand
             if (row.HasNoName) skipped.Add(row, "has no known name", row.UnknownNotice);
             else skipped.Add(row, row.SkipReason, row.SkipNotice);
         }
-        foreach (var row in rows.Except(closed).Where(row => row.CanBeShared && !row.Model.Edited.IsEmpty))
-            session.PrintMessage(
-                $"{row.Title}: these files were changed after the download, so they are left out: " +
-                string.Join(", ", row.Model.Edited));
         var granter = new FolderAccessGranter(session, machine, options.Yes);
         var (wanted, skipCode) = SelectModels(
             rows.RemoveRange(closed), options, survey.PrivateNetwork, granter.CanAsk, skipped, session);

@@ -36,7 +36,7 @@ internal sealed class DiscoveredModelSelection
             var path = Path.GetFullPath(argument);
             var inside = found.Where(model => model.Store.Path == path).ToList();
             // A store such as Ollama's is not the name of the only model in it.
-            _named.UnionWith(inside.Where(model => (model.IsPlain || !model.Edited.IsEmpty) && IsOwnPath(path, model)));
+            _named.UnionWith(inside.Where(model => model.IsPlain && IsOwnPath(path, model)));
             return inside;
         }
         var matches = found.Where(model => model.Matches(argument)).Select(model => model.Select(argument)).ToList();
