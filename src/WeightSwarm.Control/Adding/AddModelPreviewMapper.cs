@@ -58,7 +58,7 @@ public static class AddModelPreviewMapper
     }
 
     private static IEnumerable<LeftOutInfo> Map(ImmutableArray<SkippedPath> skipped) => skipped.Take(MaxLeftOut)
-        .Select(item => new LeftOutInfo { Path = item.Path, Reason = item.Kind.ToString().ToLowerInvariant() });
+        .Select(item => new LeftOutInfo { Path = item.Path, Reason = item.Kind.ToName() });
 
     internal static PreviewInfo Map(AddModelPreview preview)
     {

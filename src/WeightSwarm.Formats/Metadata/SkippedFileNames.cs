@@ -15,7 +15,7 @@ public enum FileSkipReason
     /// <summary>The file is the publisher's, but a model cannot hold its name.</summary>
     Unusable,
     /// <summary>The file is only the Git LFS pointer to a file that the model does not need.</summary>
-    Pointer,
+    LfsPointer,
 }
 
 /// <summary>

@@ -18,7 +18,7 @@ public static class ExcludedFileMessages
         var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
         var junk = leftOut.Where(item => item.Kind == FileSkipReason.Junk).ToList();
         var unusable = leftOut.Where(item => item.Kind == FileSkipReason.Unusable).ToList();
-        var pointers = leftOut.Where(item => item.Kind == FileSkipReason.Pointer).ToList();
+        var pointers = leftOut.Where(item => item.Kind == FileSkipReason.LfsPointer).ToList();
         if (secrets.Count > 0)
             yield return $"{SecretsWarning}{FormatNames(secrets, MaxSecretsListed)}; " +
                 (secrets.Find(item => LoaderFiles.MayBeLoaded(item.Path)) is { } needed

@@ -248,7 +248,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         }
         return pointers.Count == 0 ? []
             : UnneededPointerFinder.Find(pointers, pulled).ConvertAll(
-                path => new SkippedPath(path, FileSkipReason.Pointer));
+                path => new SkippedPath(path, FileSkipReason.LfsPointer));
     }
 
     private void LeaveOut(List<SkippedPath> items)

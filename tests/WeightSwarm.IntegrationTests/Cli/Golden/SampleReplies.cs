@@ -74,7 +74,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
         ["DonationInfo.state"] = "present away returning draining",
         ["JobInfo.state"] = "running waiting done failed",
         ["JobInfo.phase"] = "resolving downloading scanning inspecting hashing cataloguing",
-        ["LeftOutInfo.reason"] = "junk secret excluded unusable pointer",
+        ["LeftOutInfo.reason"] = "junk secret excluded unusable lfs-pointer",
         ["ModelInfo.state"] = "active withdrawn proposed local",
         ["NeededInfo.state"] = "none partial proposed fetching safe critical lost",
         ["OfferInfo.state"] = "not-offered offered refused catalogued",
