@@ -226,6 +226,8 @@ internal sealed partial class ScrubLoop(
         lane.NotBeforeMs = ended.MonotonicMs + ScrubSchedule.GetPauseMs(bytes, busy, rate);
         speed.Add(verifier.Model, bytes, busy);
         if (bad is not null) LogBad(verifier.Slice, bad.Detail);
+        // The read of a suspect slice began at its start, after the damage.
+        if (!verifier.Model.Suspect.Contains(verifier.Slice)) verifier.RereadEarlierPieces();
         if (verifier.IsDone) await FinishSliceAsync(lane, verifier);
         else await ReportProgressAsync(verifier, isFirstBadPiece: bad is not null && verifier.Finding.Bad.Length == 1);
     }

@@ -12,9 +12,9 @@ namespace WeightSwarm.Node.Storage.Scrub;
 public sealed class SliceVerifier
 {
     private readonly IScrubReader _reader;
-    private readonly int _end;
     private readonly List<BadPiece> _bad = [];
     private readonly byte[] _leaves;
+    private int _end;
 
     /// <summary>Starts at <paramref name="firstPiece"/>, which must be in the slice.</summary>
     public SliceVerifier(StoredModel model, int slice, int firstPiece, IScrubReader reader, long startedMs)
@@ -50,11 +50,11 @@ public sealed class SliceVerifier
     /// <summary>The time of the first read, in Unix milliseconds.</summary>
     internal long StartedMs { get; }
 
-    /// <summary>Whether the slice's last piece has been read.</summary>
+    /// <summary>Whether every piece that is due has been read.</summary>
     public bool IsDone => Piece == _end;
 
     /// <summary>The bad pieces found so far.</summary>
-    public SliceVerificationResult Finding => new(Model.Key, Slice, [.. _bad], IsDone)
+    public SliceVerificationResult Finding => new(Model.Key, Slice, [.. _bad.OrderBy(bad => bad.Piece)], IsDone)
     {
         Repairs = Model.Repairs,
         PiecesPerSlice = Model.Content.Entry.PiecesPerSlice,
@@ -70,6 +70,16 @@ public sealed class SliceVerifier
         Piece++;
         if (bad is not null) _bad.Add(bad);
         return (Metainfo.GetPieceBytes(piece), bad);
+    }
+
+    /// <summary>
+    /// Goes on with the pieces before the first bad one, if the slice's end has just been reached. Those were read
+    /// before the damage was seen, perhaps days ago, and a repair would otherwise advertise them as verified.
+    /// </summary>
+    internal void RereadEarlierPieces()
+    {
+        var (first, count) = Model.Content.Entry.GetPieceRange(Slice);
+        if (Piece == first + count && _bad is [var earliest, ..]) (Piece, _end) = (first, earliest.Piece);
     }
 
     private BadPiece? VerifyPiece(int piece) => Model.Disk.Guard(() => ReadAndCheck(piece));

@@ -217,6 +217,23 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
+    public async Task DamageDuringTheRead_IsAlsoFoundInThePiecesThatHadPassed()
+    {
+        AddHeldModel("m");
+        var (count, isDamaged) = (_reader.Fault, false);
+        _reader.Fault = (path, offset) =>
+        {
+            if (offset != 2 * ScrubbedModel.Piece || isDamaged) return count(path, offset);
+            isDamaged = true;
+            FlipBit(_disk.At("m", "a"), 0);
+            FlipBit(_disk.At("m", "a"), 3 * ScrubbedModel.Piece);
+            return count(path, offset);
+        };
+        await RunAsync(31 * Day);
+        Assert.Equal([0, 3], _holder.Findings.First(finding => finding.IsComplete).Bad.Select(bad => bad.Piece));
+    }
+
+    [Fact]
     public async Task ReadError_IsReported()
     {
         AddHeldModel("m");
