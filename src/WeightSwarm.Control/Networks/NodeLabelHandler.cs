@@ -26,7 +26,7 @@ public sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDes
             request.HasSite ? ReadLabel(request.Site, "site") : current.Site,
             request.HasAsn ? request.Asn : current.Asn,
             request.HasCountry ? ReadCountry(request.Country) : current.Country);
-        var name = request.Name.Trim();
+        var name = NodeName.Clean(request.Name);
         if (NodeName.Validate(name) is { } problem) throw new CommandException(ErrorCode.BadLabel, problem);
         if (request.HasName) store.Values.Name.Save(name.Length == 0 ? null : name);
         description.SetLabels(labels);

@@ -81,7 +81,7 @@ internal static class CommonOptions
     {
         var text = result.Tokens[0].Value;
         if (ByteSize.TryParseUnsigned(text, out var bytes)) return bytes;
-        result.AddError($"'{text}' is not a size: write a number with a unit, such as 500GB or 64MiB");
+        result.AddError(ByteSize.FormatError(text));
         return 0;
     }
 }

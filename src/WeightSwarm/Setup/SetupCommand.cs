@@ -125,7 +125,7 @@ internal static class SetupCommand
                 "--invite",
             { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node that is alone and cannot be " +
                 "used with --invite",
-            { Name: { } name } => NodeName.Validate(name.Trim()),
+            { Name: { } name } => NodeName.Validate(NodeName.Clean(name)),
             _ => null,
         };
         if (conflict is not null) throw CommandException.Usage(conflict);

@@ -12,6 +12,10 @@ public static partial class NodeName
 
     private const int ShownIdLength = 12;
 
+    /// <summary>Replaces the spaces, apostrophes and dashes that phones and word processors type.</summary>
+    public static string Clean(string typed) =>
+        Dashes().Replace(Spaces().Replace(typed.Trim(), " "), "-").Replace('’', '\'').Replace('‘', '\'');
+
     /// <summary>Explains why a text cannot be a name; null if it can. The empty text means "no name".</summary>
     public static string? Validate(string name) =>
         name.Length == 0 ? null
@@ -34,7 +38,7 @@ public static partial class NodeName
 
     /// <summary>Whether a valid name that a user typed means a node's name, ignoring case and punctuation.</summary>
     public static bool Matches(string typed, string name) =>
-        name.Length > 0 && Fold(typed) == Fold(name) && Validate(typed) is null;
+        name.Length > 0 && Fold(typed) == Fold(name) && Validate(Clean(typed)) is null;
 
     /// <summary>Returns "name (id)" with at most 12 characters of the id, or only those if the name is empty.</summary>
     public static string Format(string name, string id)
@@ -49,7 +53,14 @@ public static partial class NodeName
     [GeneratedRegex(@"^(?=[\p{L}\p{Nd}])(?: ?[-_.'\p{L}\p{Nd}-[\u115F\u1160\u3164\uFFA0]]\p{M}{0,3})+\z")]
     private static partial Regex Allowed();
 
-    // Eight or more base32 characters with a digit inside. "homeserver" and "raspberrypi4" must stay valid.
-    [GeneratedRegex(@"\b(?=[A-Za-z2-7]{8,}\b)[A-Za-z]*[2-7]+[A-Za-z]")]
+    // Eight or more base32 characters with digits in two places inside. "nas2backup" and "pi4nas2" must stay valid.
+    // Many ids look like words, so commands never let a name capture an id either.
+    [GeneratedRegex(@"\b(?=[A-Za-z2-7]{8,}\b)[A-Za-z]*(?:[2-7]+[A-Za-z]+){2}")]
     private static partial Regex IdLike();
+
+    [GeneratedRegex(@"\p{Zs}+")]
+    private static partial Regex Spaces();
+
+    [GeneratedRegex(@"\p{Pd}")]
+    private static partial Regex Dashes();
 }

@@ -8,6 +8,7 @@ public static class ByteSize
 {
     private static readonly string[] _siUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     private const string Prefixes = "kmgtpe";
+    private const long MinBareBytes = 1_000_000;
 
     /// <summary>
     /// Parses "350MB", "1.5TiB", "0,5TB", "64 MiB", "500G" (as GB) or "1000000" (bytes), ignoring case and truncating
@@ -52,19 +53,44 @@ public static class ByteSize
         return isValid;
     }
 
-    /// <summary>Like <see cref="TryParse"/>, but returns the unsigned type that the control API uses.</summary>
+    /// <summary>
+    /// Parses a size that a user typed. Like <see cref="TryParse"/>, but also rejects a bare number from 1 to 999,999,
+    /// whose unit was probably forgotten.
+    /// </summary>
     public static bool TryParseUnsigned(string text, out ulong bytes)
     {
         var parsed = TryParse(text, out var signed);
         bytes = (ulong)signed;
-        return parsed;
+        return parsed && !(signed is > 0 and < MinBareBytes && char.IsAsciiDigit(text.Trim()[^1]));
     }
+
+    /// <summary>Says why <see cref="TryParseUnsigned"/> rejects a text. <c>forms</c> follows "write".</summary>
+    public static string FormatError(string text, string forms = "a number with a unit, such as 500GB or 64MiB") =>
+        TryParse(text, out _) ? $"'{text}' has no unit: write {text}GB or {text}MB"
+            : $"'{text}' is not a size: write {forms}";
 
     /// <summary>Formats with an SI unit and one decimal, rounded half up: "999 B", "1.0 kB", "350.0 MB".</summary>
     public static string Format(decimal bytes) => Format(bytes, compact: false);
 
     /// <summary>Like <see cref="Format(decimal)"/>, but drops ".0" and, from 100 up, any decimal: "350 MB".</summary>
     public static string FormatCompact(decimal bytes) => Format(bytes, compact: true);
+
+    /// <summary>
+    /// Formats a non-negative size so that parsing it gives the same number: "1.0 GB", "1.25 GB", "64 MiB". Use it for
+    /// a value that the user can edit.
+    /// </summary>
+    public static string FormatExact(long bytes)
+    {
+        if (TryParse(Format(bytes), out var rounded) && rounded == bytes) return Format(bytes);
+        var (size, unit) = ((decimal)bytes, 0);
+        for (; size >= 1000; unit++) size /= 1000;
+        var power = (int)long.TrailingZeroCount(bytes) / 10;
+        var si = string.Create(CultureInfo.InvariantCulture, $"{size:0.##################} {_siUnits[unit]}");
+        if (power == 0) return si;
+        var iec = string.Create(
+            CultureInfo.InvariantCulture, $"{bytes >> (10 * power)} {char.ToUpperInvariant(Prefixes[power - 1])}iB");
+        return iec.Length < si.Length ? iec : si;
+    }
 
     /// <summary>
     /// Formats a non-negative size like <see cref="Format(decimal)"/>, but rounds down. Use it to print a limit, so

@@ -8,22 +8,17 @@ public sealed record DonationSize(ulong Bytes, uint Share)
     /// <summary>The accepted forms, to follow the word "write".</summary>
     public const string Forms = "a number with a unit (500GB, 64MiB), a percentage (50%), or all";
 
-    private const ulong MinBareBytes = 1_000_000;
     private const decimal FullShare = 10_000;
 
-    /// <summary>
-    /// Parses "500GB", "0,5 TB", "50%" and "all". A bare number means bytes, but a small one is rejected because its
-    /// unit was probably forgotten. Returns null with a problem if the text is invalid.
-    /// </summary>
+    /// <summary>Parses "500GB", "0,5 TB", "50%" and "all". Returns null with a problem for any other text.</summary>
     public static DonationSize? Parse(string text, out string problem)
     {
         (text, problem) = (text.Trim(), "");
         // A daemon without percentage support rejects this size, whereas 0 would end the donation.
         if (ParseShare(text) is { } share) return new DonationSize(ulong.MaxValue, share);
-        if (!ByteSize.TryParseUnsigned(text, out var bytes)) problem = $"'{text}' is not a size: write {Forms}";
-        else if (char.IsAsciiDigit(text[^1]) && bytes is > 0 and < MinBareBytes)
-            problem = $"'{text}' has no unit: write {text}GB or {text}MB";
-        return problem.Length == 0 ? new DonationSize(bytes, 0) : null;
+        if (ByteSize.TryParseUnsigned(text, out var bytes)) return new DonationSize(bytes, 0);
+        problem = ByteSize.FormatError(text, Forms);
+        return null;
     }
 
     private static uint? ParseShare(string size)

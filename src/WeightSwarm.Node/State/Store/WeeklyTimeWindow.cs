@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
@@ -7,22 +9,23 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Days">Bit 0 is Monday, bit 6 Sunday; at least one.</param>
 /// <param name="From">First minute of the day, 0 to 1439.</param>
 /// <param name="To">The exclusive end minute, 1 to 1440; never equal to <paramref name="From"/>.</param>
-public sealed record WeeklyTimeWindow(int Days, int From, int To)
+public sealed partial record WeeklyTimeWindow(int Days, int From, int To)
 {
     private const int MinutesPerDay = 24 * 60, EveryDay = 0x7F;
     private static readonly string[] _dayNames = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
     /// <summary>
-    /// Parses "mon-fri 08:00-18:00", "sat,sun" (all day) or "22:00-06:00" (every day), ignoring case. Returns null for
-    /// anything else.
+    /// Parses "mon-fri 08:00-18:00", "sat,sun" (all day) or "22:00-06:00" (every day). Ignores case and the spaces
+    /// around a separator, and accepts full day names, and a dash or "to" for a hyphen. Returns null if invalid.
     /// </summary>
     public static WeeklyTimeWindow? Parse(string text)
     {
-        var words = text.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        text = RangeSeparator().Replace(text.ToLowerInvariant(), "-");
+        var words = ListSeparator().Replace(text, ",").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         if (words.Length is 0 or > 2) return null;
         var hasHours = words[^1].Contains(':', StringComparison.Ordinal);
         if (words.Length == 2 && !hasHours) return null;
-        var days = words.Length == 2 || !hasHours ? ParseDays(words[0]) : EveryDay;
+        var days = words.Length == 2 || !hasHours ? ParseDays(words[0].TrimEnd(',')) : EveryDay;
         var (from, to) = hasHours ? ParseHours(words[^1]) : (0, MinutesPerDay);
         return days == 0 || from == to ? null : new WeeklyTimeWindow(days, from, to);
     }
@@ -70,7 +73,7 @@ public sealed record WeeklyTimeWindow(int Days, int From, int To)
         foreach (var part in text.Split(','))
         {
             var ends = part.Split('-');
-            var (first, last) = (Array.IndexOf(_dayNames, ends[0]), Array.IndexOf(_dayNames, ends[^1]));
+            var (first, last) = (ParseDay(ends[0]), ParseDay(ends[^1]));
             if (ends.Length > 2 || first < 0 || last < 0) return 0;
             for (var day = first; ; day = (day + 1) % 7)
             {
@@ -80,6 +83,10 @@ public sealed record WeeklyTimeWindow(int Days, int From, int To)
         }
         return days;
     }
+
+    /// <summary>Parses three or more letters of a day's name, with Monday as 0; -1 if it is none.</summary>
+    private static int ParseDay(string text) => text.Length < 3 ? -1 : Enumerable.Range(0, 7).FirstOrDefault(
+        day => $"{(DayOfWeek)((day + 1) % 7)}".StartsWith(text, StringComparison.OrdinalIgnoreCase), -1);
 
     /// <summary>Parses a span such as "08:00-18:00"; returns an equal start and end if it is invalid.</summary>
     private static (int From, int To) ParseHours(string text)
@@ -99,4 +106,10 @@ public sealed record WeeklyTimeWindow(int Days, int From, int To)
         if (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var minutes)) return -1;
         return hours > 24 || minutes > 59 || (hours == 24 && minutes > 0) ? -1 : hours * 60 + minutes;
     }
+
+    [GeneratedRegex(@"\s*(?:\p{Pd}|\bto\b)\s*")]
+    private static partial Regex RangeSeparator();
+
+    [GeneratedRegex(@"\s*,\s*(?=[a-z])")]
+    private static partial Regex ListSeparator();
 }

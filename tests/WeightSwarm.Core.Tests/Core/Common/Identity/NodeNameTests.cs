@@ -22,6 +22,16 @@ public sealed class NodeNameTests
         ["", "a", "Anna's NAS", "homeserver", "raspberrypi4", "nas_2.attic", "Jürgen", "家のサーバー", "हिन्दी"],
         name => Assert.Null(NodeName.Validate(name)));
 
+    [Theory]
+    [InlineData("nas2backup", "nas2backup")]
+    [InlineData(" Anna’s\u00A0 NAS–2 ", "Anna's NAS-2")]
+    public void TypedName_IsValidOnceCleaned_AndFindsItsNode(string typed, string name)
+    {
+        Assert.Equal(name, NodeName.Clean(typed));
+        Assert.Null(NodeName.Validate(name));
+        Assert.True(NodeName.Matches(typed, name));
+    }
+
     [Fact]
     public void NamesThatCouldActAsMoreThanText_AreInvalid() => Assert.All(
         [

@@ -82,6 +82,29 @@ public sealed class ByteSizeTests
     public void Format_Size_HasOneDecimal(long bytes, string text) => Assert.Equal(text, ByteSize.Format(bytes));
 
     [Property]
+    public void TryParse_AfterFormatExact_IsTheSameSize(FsCheck.DoNotSize<long> draw, byte cut, byte shift)
+    {
+        var bytes = (draw.Item & long.MaxValue) >> (cut % 63) >> (shift % 63) << (shift % 63);
+        Assert.True(ByteSize.TryParse(ByteSize.FormatExact(bytes), out var parsed), $"{bytes}");
+        Assert.Equal(bytes, parsed);
+    }
+
+    [Theory]
+    [InlineData(1_000_000_000, "1.0 GB")]
+    [InlineData(1_250_000_000, "1.25 GB")]
+    [InlineData(64 << 20, "64 MiB")]
+    public void FormatExact_IsShort(long bytes, string expected) => Assert.Equal(expected, ByteSize.FormatExact(bytes));
+
+    [Theory]
+    [InlineData("5", false)]
+    [InlineData("999999 ", false)]
+    [InlineData("0", true)]
+    [InlineData("5B", true)]
+    [InlineData("1000000", true)]
+    public void TryParseUnsigned_NeedsTheUnitOfASmallNumber(string text, bool isValid) =>
+        Assert.Equal(isValid, ByteSize.TryParseUnsigned(text, out _));
+
+    [Property]
     public void TryParse_AfterFormat_IsWithinFivePercent(long draw)
     {
         var bytes = Math.Abs(draw % 9_000_000_000_000_000_000);

@@ -14,6 +14,9 @@ public class WeeklyTimeWindowTests
     [InlineData("00:00-24:00", "mon-sun")]
     [InlineData("mon-sun 01:00-02:00", "01:00-02:00")]
     [InlineData("wed", "wed")]
+    [InlineData("mon-fri 08:00 - 18:00", "mon-fri 08:00-18:00")]
+    [InlineData("Monday – Friday,\u00A08:00 to 18:00", "mon-fri 08:00-18:00")]
+    [InlineData("Sat , Sun", "sat,sun")]
     public void Parse_NormalisesWindow(string text, string expected)
     {
         var window = WeeklyTimeWindow.Parse(text);
