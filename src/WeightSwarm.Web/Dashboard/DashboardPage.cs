@@ -1,4 +1,3 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -27,13 +26,6 @@ internal sealed record DashboardPage(string Title, Html Main)
 
     public static DashboardPage FromError(CommandException error, bool isOwner = false) =>
         new("Error", Html.None) { Problem = error, IsOwner = isOwner };
-
-    /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
-    private static string ToSentence(string message) =>
-        message.Length == 0 ? ""
-        // Model names and paths are case-sensitive.
-        : message.Split(' ')[0].Contains('/') ? $"{message.TrimEnd('.')}."
-        : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
 
     private Html RenderProblem(Html message) => !Main.IsEmpty
         ? Html.Of($"""<p class="problem" role="alert">{message}</p>{Main}""")
@@ -66,13 +58,14 @@ internal sealed record DashboardPage(string Title, Html Main)
         <a class="brand" href="/"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm <bdi class="small">{NodeName}</bdi></a>
         <nav aria-label="Main"><a href="/">Overview</a><a href="/models">Catalogue</a>
-        <a href="/add">Add a model</a><a href="/members">Nodes</a><a href="/proposals">Proposals</a>
-        <a href="/history">History</a><a href="/network">Network</a><a href="/settings">Settings</a></nav>
+        <a href="/add">Add a model</a><a href="/follow">Follow</a><a href="/members">Nodes</a>
+        <a href="/proposals">Proposals</a><a href="/history">History</a><a href="/network">Network</a>
+        <a href="/settings">Settings</a></nav>
         {RenderAccess()}
         </header>
         <p class="silence" role="status" hidden></p>
         <main id="main" tabindex="-1" data-refresh="{(Problem is null ? RefreshSeconds : 0)}">
-        {(Problem is null ? Main : RenderProblem(ShellCommandMarkup.Inline(ToSentence(Problem.Message))))}
+        {(Problem is null ? Main : RenderProblem(ShellCommandMarkup.Sentence(Problem.Message)))}
         </main>
         <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page is served by your own machine.{(
             !ContainerEnvironment.IsCurrent ? Html.None : ShellCommandMarkup.Inline(
@@ -110,7 +103,7 @@ internal sealed record DashboardActionResult(string Location, DashboardPage? Pag
         return Show(new DashboardPage(title, Html.Of($"""
             <section class="answer care"><h1>{title}</h1>
             {Html.Each(notes, note => Html.Of($"""
-                <p class="lead">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(note).TrimEnd('.'))}.</p>
+                <p class="lead">{ShellCommandMarkup.Sentence(note)}</p>
                 """))}
             <p><a href="{path}">{(path == "/" ? "Back to the overview" : "Continue")}</a></p></section>
             """)));

@@ -101,16 +101,18 @@ internal sealed class HubModelInspector(
         var message = $"{model.Name} has no weights in {(choice.Revision.Length > 0 ? choice.Revision : GitRef.Main)}";
         if (branches.Count > 0)
             message += $"; its other branches are {SentenceFormatter.JoinFirst(branches, MaxListedBranches)}";
+        var hub = HubServerUrl.FormatOption($"{choice.Hub}");
         foreach (var branch in branches.Take(MaxProbedBranches))
         {
             if (!await HasWeightsAsync(branch, cancellation)) continue;
-            var hub = HubServerUrl.FormatOption($"{choice.Hub}");
             throw new CommandException(
                 ErrorCode.NoWeights,
                 $"{message}: add one, as in `weightswarm add {ShellQuoting.Quote(model.Name + '@' + branch)}{hub}`");
         }
-        if (!model.Files.Any(file => IsUsedByOtherModels(file.Path)))
-            throw new CommandException(ErrorCode.NoWeights, $"{message}; use --force to preserve it as it is");
+        if (model.Files.Any(file => IsUsedByOtherModels(file.Path))) return;
+        var reference = ShellQuoting.Quote(new ModelReference(choice.Model, choice.Revision).Format());
+        throw new CommandException(
+            ErrorCode.NoWeights, $"{message}; to preserve it as it is, run `weightswarm add {reference} --force{hub}`");
     }
 
     private async Task<bool> HasWeightsAsync(string branch, CancellationToken cancellation)

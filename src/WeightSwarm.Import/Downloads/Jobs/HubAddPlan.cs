@@ -202,7 +202,8 @@ public sealed record HubAddPlan(
         if (FileGlob.ListUnmatched(globs, files.Select(file => file.Path)) is [var unmatched, ..])
             throw new CommandException(
                 ErrorCode.NoSuchFile,
-                $"--files '{unmatched.Argument}' matches no file of {request.Model}, which has {FormatNames(files)}");
+                $"'{unmatched.Argument}' in --files matches no file of {request.Model}, which has " +
+                FormatNames(files));
         return files.RemoveAll(
             file => !literal.Contains($"/{file.Path}") && !globs.Exists(glob => glob.Matches(file.Path)));
     }

@@ -445,6 +445,6 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
         ErrorCode.NoLicence,
         $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
-            "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
+            "--licence as an SPDX ID, or as LicenseRef-NAME for custom terms"
             + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
 }

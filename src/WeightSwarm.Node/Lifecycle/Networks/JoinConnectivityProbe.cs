@@ -66,9 +66,9 @@ public sealed class JoinConnectivityProbe(
                 "`weightswarm status` shows the result.",
             "At least one node of the network must be running and reachable. The sender of the invite can forward " +
                 $"TCP port {port} and their BitTorrent port (by default {DaemonOptions.DefaultTorrentPort}, TCP and " +
-                $"UDP) on their router; you then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
+                $"UDP) on their router; you then join again with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
             $"Alternatively, forward {InviteBuilder.DescribeForwarding(endpoints)} to this machine, and have the " +
-                "sender of the invite run this command with " +
+                "sender of the invite join again with " +
                 $"`--at YOUR-PUBLIC-ADDRESS:{endpoints.OutsidePorts.Gossip}`.",
         ];
     }

@@ -48,7 +48,7 @@ internal static class DownloadJobsSection
                 <a href="{new CatalogueQuery(job.Model).ToUrl()}">Show in the catalogue</a></p>
                 """),
             JobState.Failed => Html.Of($"""
-                <p class="why">Failed: {ShellCommandMarkup.Inline(job.Reason)}</p>
+                <p class="why">Failed: {ShellCommandMarkup.Inline(FieldLabels.ReplaceOptions(job.Reason))}</p>
                 <p class="small">Add it again to continue where it stopped.</p>
                 {RenderButton("Discard the download")}
                 """),

@@ -12,9 +12,13 @@ internal static class ShellCommandMarkup
     /// <summary>Like <see cref="Inline"/> without copy buttons, for a description that may quote others.</summary>
     public static Html Plain(string sentence) => Render(sentence, code => Html.Of($"<code>{code}</code>"));
 
+    /// <summary>Renders a command's error or note as a sentence, which names fields instead of options.</summary>
+    public static Html Sentence(string message) =>
+        Inline($"{SentenceFormatter.Capitalise(FieldLabels.ReplaceOptions(message)).TrimEnd('.')}.");
+
     /// <summary>Renders a command's notes and warnings, one paragraph each.</summary>
     public static Html Notes(IEnumerable<string> notes) =>
-        Html.Each(notes, note => Html.Of($"""<p class="why">{Inline(SentenceFormatter.Capitalise(note))}</p>"""));
+        Html.Each(notes, note => Html.Of($"""<p class="why">{Sentence(note)}</p>"""));
 
     public static Html Line(string command) => Html.Of($"""<p class="command">{RenderCode(command)}</p>""");
 
