@@ -35,6 +35,8 @@ public static class WebServices
         .Add<TestRestoreRunner>()
         .Add<DashboardSignInEndpoint>()
         .Add<DashboardWriteAuthorizer>()
+        .Add<NotFoundPage>()
+        .Add<FormReplyStore>()
         .Add<DashboardAssets>()
         .Add<OverviewPage>()
         .Add<DashboardActions>()

@@ -28,6 +28,10 @@ public static class CrossSiteRequestDetector
         IsBrowser(request) && !request.Headers.ContainsKey(FetchSite)
         && request.HttpContext.User.Identity?.IsAuthenticated != true;
 
+    /// <summary>Whether a browser will show the response as a page, rather than pass it to a script.</summary>
+    public static bool WantsPage(HttpRequest request) =>
+        IsBrowser(request) && request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal);
+
     /// <summary>Whether a request's headers show that a browser sent it.</summary>
     public static bool IsBrowser(HttpRequest request) => request.Headers.ContainsKey(FetchSite)
         || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);

@@ -19,6 +19,11 @@ public sealed class HubApiEndpoint(
 
     private const int MaxListed = 1000;
 
+    /// <summary>Whether a request is for this endpoint, rather than for a page whose address was mistyped.</summary>
+    public static bool IsAddressed(HttpRequest request) => !CrossSiteRequestDetector.WantsPage(request)
+        || (HubRequestPath.GetSegments(request) is var parts
+            && (parts[0] == "api" || OllamaRegistryHandler.IsRoute(parts) || HubRequestPath.Parse(parts) is not null));
+
     /// <summary>Answers one request. Expected failures become error responses.</summary>
     public async Task HandleAsync(HttpContext context)
     {

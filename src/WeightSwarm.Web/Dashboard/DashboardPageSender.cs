@@ -67,8 +67,15 @@ internal static class DashboardPageSender
         context.Response.Headers.Location = $"{context.Request.PathBase}{path}";
     }
 
+    /// <summary>Sends a page. If it answers the owner's form, a browser is redirected to it.</summary>
     public static Task SendAsync(HttpContext context, int status, DashboardPage page)
     {
+        if (HttpMethods.IsPost(context.Request.Method) && CrossSiteRequestDetector.WantsPage(context.Request)
+            && DashboardWriteAuthorizer.IsOwner(context) && context.Features.Get<FormReplyStore>() is { } replies)
+        {
+            Redirect(context, replies.Add(context.Request, status, page));
+            return Task.CompletedTask;
+        }
         page = page with
         {
             CanSignOut = DashboardSessions.IsSignedIn(context),

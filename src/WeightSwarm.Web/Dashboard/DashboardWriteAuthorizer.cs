@@ -23,10 +23,10 @@ internal sealed class DashboardWriteAuthorizer(
 
     public void Map(WebApplication app) => app.Use((context, next) =>
     {
-        if (context.GetEndpoint() is not RouteEndpoint) return next(context);
         context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
         context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : store.Values.Name.Get();
         context.Items[_storeKey] = store.Writability;
+        if (context.GetEndpoint() is not RouteEndpoint) return next(context);
         if (HttpMethods.IsPost(context.Request.Method)) clock.ReportActivity();
         if (IsOwnerAction(context.Request))
             context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxOwnerFormBytes;

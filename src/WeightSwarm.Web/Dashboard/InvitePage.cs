@@ -66,7 +66,7 @@ internal static class InvitePage
         <p><a href="/">Back to the overview</a></p></div>
         """));
 
-    // Inline, so that no URL serves the invite. Black on white in both colour schemes, as scanners expect.
+    // Inline, so that no image URL has the invite. Black on white in both colour schemes, as scanners expect.
     private static Html RenderQrCode(string text)
     {
         using var code = QRCodeGenerator.GenerateQrCode(text, QRCodeGenerator.ECCLevel.M);

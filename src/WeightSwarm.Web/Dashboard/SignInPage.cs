@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -10,7 +11,7 @@ namespace WeightSwarm.Web.Dashboard;
 /// The sign-in page of the remote dashboard. Strangers can see it, so it does not use the layout of the other pages,
 /// which shows the node's version.
 /// </summary>
-internal static class SignInPage
+internal static partial class SignInPage
 {
     public const string FormPath = "/sign-in", SignOutPath = "/sign-out";
 
@@ -21,15 +22,25 @@ internal static class SignInPage
     public static bool HasToken(HttpRequest request) => CryptographicOperations.FixedTimeEquals(
         Encoding.UTF8.GetBytes(request.Query["form"].ToString()), Encoding.UTF8.GetBytes(_token));
 
+    /// <summary>Returns the path and query of the page to show after signing in; "/" by default.</summary>
+    private static string GetRequestedPage(HttpRequest request)
+    {
+        var page = request.Path == FormPath ? $"{request.Query["page"]}"
+            : DashboardSignInEndpoint.GetLinkKey(request) is null ? $"{request.Path}{request.QueryString}" : "/";
+        return PagePattern().IsMatch(page) ? page : "/";
+    }
+
     /// <summary>Sends the form. <paramref name="error"/> may be empty; backticks in it mark code.</summary>
     public static Task SendFormAsync(HttpContext context, int status, string error)
     {
         // The status requires this header. Browsers show the page if they do not know the scheme.
         if (status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = "Form";
+        var page = GetRequestedPage(context.Request);
         return SendAsync(context, status, "Sign in", Html.Of($"""
             <section class="answer sign-in"><h1>Sign in</h1>
             {(error.Length == 0 ? Html.None : Html.Of($"""<p role="alert">{ShellCommandMarkup.Inline(error)}</p>"""))}
-            <form method="post" action="{$"{FormPath}?form={_token}"}">
+            <form method="post" action="{$"{FormPath}?form={_token}&page={Uri.EscapeDataString(page)}"}"
+                data-page="{page}">
             <label>Password<input type="password" name="password" autocomplete="current-password" required
                 autofocus></label>
             <button>Sign in</button>
@@ -44,7 +55,7 @@ internal static class SignInPage
         SendAsync(context, status, "Choose a password", Html.Of($"""
             <section class="answer sign-in"><h1>Choose a password</h1>
             {(error.Length == 0 ? Html.None : Html.Of($"""<p role="alert">{ShellCommandMarkup.Inline(error)}</p>"""))}
-            <form method="post" action="{$"/?{DashboardAuthenticator.KeyName}={key}"}" id="first-password">
+            <form method="post" action="{$"/?{DashboardAuthenticator.KeyName}={key}"}">
             <label>Password<input type="password" name="password" autocomplete="new-password" required
                 minlength="{DashboardCredentials.MinLength}" autofocus></label>
             <label>Repeat it<input type="password" name="repeated" autocomplete="new-password" required></label>
@@ -67,14 +78,15 @@ internal static class SignInPage
         }
     }
 
-    /// <summary>Sends a page that redirects to the overview under the new session's URL prefix.</summary>
+    /// <summary>Sends a page that redirects to the requested one under the new session's URL prefix.</summary>
     public static Task SendSignedInAsync(HttpContext context, string scope)
     {
         // An HTTP redirect would count as part of a referring site's navigation, and omit the cookie.
-        context.Response.Headers["Refresh"] = $"0; url={scope}/";
+        var url = scope + GetRequestedPage(context.Request);
+        context.Response.Headers["Refresh"] = $"0; url={url}";
         return SendAsync(context, StatusCodes.Status200OK, "Signed in", Html.Of($"""
             <section class="answer well"><h1>Signed in</h1>
-            <p class="lead"><a id="session" href="{scope}/">Go to the overview</a></p></section>
+            <p class="lead"><a id="session" href="{url}" data-scope="{scope}/">Continue</a></p></section>
             """));
     }
 
@@ -96,4 +108,8 @@ internal static class SignInPage
         </html>
 
         """);
+
+    // Another site can link to any path, so this admits neither a download nor a way out of the session's prefix.
+    [GeneratedRegex(@"^/(?:[a-z]+|models/[0-9A-Za-z][0-9A-Za-z%@+._-]*)(?:\?[!-~]*)?\z")]
+    private static partial Regex PagePattern();
 }

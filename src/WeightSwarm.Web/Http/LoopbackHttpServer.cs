@@ -55,7 +55,8 @@ internal sealed class LoopbackHttpServer(
                 context, StatusCodes.Status421MisdirectedRequest,
                 "this server accepts requests only for 127.0.0.1 and localhost"));
         app.Use(guard.HandleAsync);
-        app.Use((context, next) => context.GetEndpoint() is null ? endpoint.HandleAsync(context) : next(context));
+        app.Use((context, next) => context.GetEndpoint() is null && HubApiEndpoint.IsAddressed(context.Request)
+            ? endpoint.HandleAsync(context) : next(context));
         routes.Map(app);
     }
 

@@ -89,7 +89,7 @@ internal sealed class Tab : IAsyncDisposable
 
     /// <summary>
     /// Asserts that the page has no faults on a dark phone and a light desktop. If WEIGHTSWARM_SCREENSHOTS names a
-    /// folder, saves both views there for review.
+    /// folder, saves both widths there for review, in both colour schemes.
     /// </summary>
     public async Task CheckLayoutAsync(string name)
     {
@@ -97,10 +97,15 @@ internal sealed class Tab : IAsyncDisposable
         foreach (var width in new[] { DisplayProfile.Phone.Width, DisplayProfile.Desktop.Width })
         {
             await Page.SetViewportSizeAsync(width, 800);
+            if (Environment.GetEnvironmentVariable("WEIGHTSWARM_SCREENSHOTS") is { Length: > 0 } folder)
+                foreach (var scheme in new[] { ColorScheme.Light, ColorScheme.Dark })
+                {
+                    await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+                    var file = $"{folder}/{name}-{width}-{scheme}.png";
+                    await Page.ScreenshotAsync(new() { Path = file, FullPage = true });
+                }
             await Page.EmulateMediaAsync(
                 new() { ColorScheme = width == DisplayProfile.Phone.Width ? ColorScheme.Dark : ColorScheme.Light });
-            if (Environment.GetEnvironmentVariable("WEIGHTSWARM_SCREENSHOTS") is { Length: > 0 } folder)
-                await Page.ScreenshotAsync(new() { Path = $"{folder}/{name}-{width}.png", FullPage = true });
             await AssertNoFaultsAsync();
         }
     }

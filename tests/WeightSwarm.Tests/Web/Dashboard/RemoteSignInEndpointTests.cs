@@ -172,6 +172,23 @@ public sealed class RemoteSignInEndpointTests : IDisposable
     private static DefaultHttpContext CreateSignIn(string attempt, string origin) =>
         CreateRequest("POST", SignInPage.FormPath, origin, $"password={attempt}");
 
+    [Theory]
+    [InlineData("/history?kind=lost", "/history?kind=lost")]
+    [InlineData("/models/8e2e56a5", "/models/8e2e56a5")]
+    [InlineData("/models/8e2e56a5/zip", "/")]
+    [InlineData("//example.org", "/")]
+    [InlineData("/models/..", "/")]
+    [InlineData("/limits?\r\nSet-Cookie: a=b", "/")]
+    public async Task SignIn_LeadsToTheRequestedPage_AndNowhereElse(string requested, string expected)
+    {
+        var signIn = CreateRequest(
+            "POST", $"/sign-in?page={Uri.EscapeDataString(requested)}", form: $"password={Password}");
+        await SendAsync(signIn);
+
+        var scope = Assert.Single(signIn.Response.GetTypedHeaders().SetCookie).Path;
+        Assert.Equal($"0; url={scope}{expected}", signIn.Response.Headers["Refresh"]);
+    }
+
     private static DefaultHttpContext CreateRequest(string method, string url, string origin = Own, string form = "")
     {
         var uri = new Uri(Own + url);
