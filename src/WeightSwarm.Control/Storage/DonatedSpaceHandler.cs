@@ -60,7 +60,7 @@ public sealed class DonatedSpaceHandler(
     /// <summary>
     /// Converts the requested percentage of the volume's free space to bytes, rounded down to whole megabytes.
     /// </summary>
-    internal long ComputeShareBytes(DonateRequest request)
+    public long ComputeShareBytes(DonateRequest request)
     {
         if (request.Share > FullShare)
             throw new CommandException(

@@ -36,6 +36,20 @@ public sealed class DonationReporter(
     /// <summary>Describes the donated folders, using a recent state if a disk is slow.</summary>
     public IEnumerable<DonationInfo> ListDonations() => ledger.GetRecentStatus().Select(Map);
 
+    /// <summary>Lists the copies that are waiting to be handed over, by donated folder.</summary>
+    public async Task<ILookup<string, ReleaseInfo>> ListWaitingAsync(CancellationToken cancellation)
+    {
+        var folders = operations.Handovers.ToLookup(each => (each.Model, each.Slice), each => each.Folder);
+        var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
+        var waiting =
+            from release in releases
+            from folder in folders[(release.Model, release.Slice)]
+            group release by folder into same
+            from info in ReleaseReplyMapper.Map(same, snapshot?.View)
+            select (Folder: same.Key, Info: info);
+        return waiting.ToLookup(one => one.Folder, one => one.Info);
+    }
+
     internal async Task<DonationsReply> ReportAsync(DonationsRequest request, CancellationToken cancellation)
     {
         var reply = await GetDonationsAsync(cancellation);

@@ -2,6 +2,7 @@ using Google.Protobuf.Collections;
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Settings;
+using WeightSwarm.Control.Storage;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -25,6 +26,9 @@ internal sealed record OverviewPageData(StatusReply Node, IReadOnlyList<ModelRow
 
     public IReadOnlyList<JobInfo> Jobs { get; init; } = [];
 
+    /// <summary>The copies that are waiting to be handed over, by donated folder; null for none.</summary>
+    public ILookup<string, ReleaseInfo>? Waiting { get; init; }
+
     public bool IsTestRestoreRunning { get; init; }
 
     /// <summary>Whether the owner has neither donated space nor declined to.</summary>
@@ -34,7 +38,7 @@ internal sealed record OverviewPageData(StatusReply Node, IReadOnlyList<ModelRow
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
     CataloguePage catalogue, SwarmHandle swarm, TrafficMeter traffic, TestRestoreRunner testRestore,
-    AddModelPage addPage, DeclineDonationHandler donation, Clock clock) : IHttpRouteProvider
+    AddModelPage addPage, DeclineDonationHandler donation, DonationReporter disks, Clock clock) : IHttpRouteProvider
 {
     private const int MaxShown = 10;
 
@@ -49,6 +53,7 @@ internal sealed class OverviewPage(
             Members = NetworkStatusSection.ListMembers(await swarm.GetSnapshotAsync(cancellation)),
             Uploaded = await traffic.GetTotalUploadAsync(cancellation),
             Jobs = await addPage.ListJobsAsync(cancellation),
+            Waiting = await disks.ListWaitingAsync(cancellation),
             IsTestRestoreRunning = testRestore.IsRunning,
             IsDonationUndecided = node.Donations.Count == 0 && !donation.IsDeclined,
         };
@@ -72,7 +77,7 @@ internal sealed class OverviewPage(
                 {NetworkStatusSection.Render(node, data.Members, controls)}
                 </div>
                 <div class="cards" id="controls">
-                {DonatedSpaceSection.Render(node.Donations, controls)}
+                {DonatedSpaceSection.Render(node.Donations, data.Waiting, controls)}
                 <section class="card adding" aria-labelledby="add"><h2 id="add">Add a model</h2>
                 {AddModelForm.Render(controls, FormValues.None)}
                 {DownloadJobsSection.RenderUnfinished(data.Jobs, controls)}

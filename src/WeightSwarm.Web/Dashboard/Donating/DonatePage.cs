@@ -17,7 +17,8 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 /// <summary>Serves /donate, and handles the forms that donate disk space or take it back.</summary>
 internal sealed class DonatePage(
     DonatedSpaceHandler donations, DonationLedger ledger, DonatableFolderFinder folders, HandoverDiagnostics handovers,
-    DiagnosticCollector diagnostics, SwarmHandle swarm, FormerCopyActions formerCopies) : IHttpRouteProvider
+    DiagnosticCollector diagnostics, SwarmHandle swarm, FormerCopyActions formerCopies, DonationReporter reporter)
+    : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
@@ -82,7 +83,10 @@ internal sealed class DonatePage(
 
     private async Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation)
     {
+        if (form.Has("size") && !form.IsEdited("size")) return DashboardActionResult.Overview;
         var request = ReadRequest(form);
+        if (!form.IsFromLocalScript && ReviewShrinking(form, request) is { } question)
+            return DashboardActionResult.Show(question);
         try
         {
             return await ChangeAsync(form, request, cancellation);
@@ -97,6 +101,15 @@ internal sealed class DonatePage(
                     e, "this folder was donated before, and may hold the last copy of a model"),
             });
         }
+    }
+
+    /// <summary>Asks about a size below the folder's; null for any other size, or once it is confirmed.</summary>
+    private DashboardPage? ReviewShrinking(FormValues form, DonateRequest request)
+    {
+        var donation = reporter.ListDonations().FirstOrDefault(one => one.Path == request.Path);
+        if (donation is null || form[DonationReviewPage.ShrinkField] == $"{donation.QuotaBytes}") return null;
+        var bytes = request.Share > 0 ? (ulong)donations.ComputeShareBytes(request) : request.Bytes;
+        return bytes < donation.QuotaBytes ? DonationReviewPage.RenderShrinking(donation, (long)bytes) : null;
     }
 
     private Task<DashboardActionResult> TakeOverAsync(FormValues form, CancellationToken cancellation) =>
@@ -149,9 +162,10 @@ internal sealed class DonatePage(
 
     private static DonateRequest ReadRequest(FormValues form)
     {
-        if (DonationSize.Parse(form["size"], out _) is not { Bytes: > 0 } size)
-            throw new CommandException(
-                ErrorCode.BadSize, $"'{form["size"]}' is not a valid size: use a value such as 500 GB, 1.5 TB or 50%");
+        var size = DonationSize.Parse(form["size"], out var problem)
+            ?? throw new CommandException(ErrorCode.BadSize, problem);
+        if (size.Bytes == 0)
+            throw new CommandException(ErrorCode.BadSize, "to donate nothing, choose Stop donating on the overview");
         var path = form.IsFromLocalScript ? form["path"] : form.GetExact("path");
         return new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = path };
     }

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
 namespace WeightSwarm.Web.Dashboard.Donating;
@@ -6,6 +7,9 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 /// <summary>Renders the pages that ask before a donated folder is changed.</summary>
 internal static class DonationReviewPage
 {
+    /// <summary>The field that confirms a smaller size. It has the size in bytes that the owner was shown.</summary>
+    public const string ShrinkField = "shrink-from";
+
     private const int MaxNamed = 20;
 
     /// <summary>Renders a question with one form, which posts <paramref name="body"/> to the route.</summary>
@@ -21,6 +25,31 @@ internal static class DonationReviewPage
 
     public static DashboardPage RenderDonation(string path, string size) =>
         Render("Donate this folder?", "donate", "Donate", Html.Of($"{RenderFolder(path)}{RenderSize(size)}"));
+
+    /// <summary>Asks whether a size below the donated one is the new total, or is to be added.</summary>
+    public static DashboardPage RenderShrinking(DonationInfo donation, long bytes)
+    {
+        var (now, excess) = ((long)donation.QuotaBytes, (long)(donation.UsedBytes - donation.TrashBytes) - bytes);
+        var (smaller, larger) = (ByteSize.FormatExact(bytes), ByteSize.FormatExact(now + bytes));
+        Html RenderAnswer(string label, string size) => DashboardActionControls.Owner.Form(
+            "donate", label, command: "", Html.Of($"""
+                {DashboardActionControls.Hidden("path", donation.Path)}{DashboardActionControls.Hidden("size", size)}
+                {DashboardActionControls.Hidden(ShrinkField, $"{now}")}
+                """));
+        return new("Donate less", Html.Of($"""
+            <h1 class="title">Donate less than now?</h1>
+            <div class="stack"><div class="card">
+            <p>You donate {ByteSize.FormatExact(now)} in <bdi class="path">{donation.Path}</bdi>.</p>
+            {(excess <= 0 ? Html.Of($"<p>The copies that it has now fit in {smaller}.</p>") : Html.Of($"""
+                <p class="loss">With {smaller}, at least {ByteSize.Format(excess)} of copies must leave this folder.
+                Where no other disk or node has room, models keep fewer copies. You are asked before a model is left
+                with only one.</p>
+                """))}
+            {RenderAnswer($"Lower it to {smaller}", smaller)}
+            {RenderAnswer($"Add {smaller}, for a total of {larger}", larger)}
+            </div><p><a href="/">Cancel</a></p></div>
+            """));
+    }
 
     public static DashboardPage RenderTakeOver(string path, string size) =>
         Render("Take over this folder?", "take-over", "Take over the folder", Html.Of($"""

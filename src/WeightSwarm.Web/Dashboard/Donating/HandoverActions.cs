@@ -7,6 +7,7 @@ using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Dashboard.Sections;
 using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard.Donating;
@@ -56,7 +57,8 @@ internal sealed class HandoverActions(
     private async Task<DashboardActionResult> ReviewAsync(FormValues form, CancellationToken cancellation)
     {
         var handover = GetHandover(form);
-        return DashboardActionResult.Show(RenderReview(handover, await PreviewAsync(handover, cancellation)));
+        var effects = await PreviewAsync(handover, cancellation);
+        return DashboardActionResult.Show(await ReadReviewAsync(handover, effects, cancellation));
     }
 
     private async Task<DashboardActionResult> ForceAsync(FormValues form, CancellationToken cancellation)
@@ -65,7 +67,7 @@ internal sealed class HandoverActions(
         // Other copies may have gone since the preview was shown.
         var effects = await PreviewAsync(handover, cancellation);
         if (effects.Lost.Select(FormatId).Except(form[LossField].Split(' ')).Any())
-            return DashboardActionResult.Show(RenderReview(handover, effects) with
+            return DashboardActionResult.Show(await ReadReviewAsync(handover, effects, cancellation) with
             {
                 Problem = new CommandException(
                     ErrorCode.NotConfirmed, "nothing was deleted, because that could lose a last copy"),
@@ -84,8 +86,11 @@ internal sealed class HandoverActions(
             handover == Handover.Drain ? [.. reporter.ListDonations().Select(each => each.Path)] : [handover.Folder])
         .WaitAsync(cancellation);
 
-    private static DashboardPage RenderReview(Handover handover, DeadlineEffects effects)
+    private async Task<DashboardPage> ReadReviewAsync(
+        Handover handover, DeadlineEffects effects, CancellationToken cancellation)
     {
+        var waiting = (await reporter.ListWaitingAsync(cancellation))
+            .Where(folder => handover == Handover.Drain || folder.Key == handover.Folder).SelectMany(folder => folder);
         var place = handover == Handover.Drain ? "all donated folders" : handover.Folder;
         var lost = string.Join(' ', effects.Lost.Select(FormatId));
         var consent = effects.Lost.IsEmpty ? Html.Of($"""<p class="safe">No model loses its last copy.</p>""")
@@ -99,6 +104,7 @@ internal sealed class HandoverActions(
             <p>This sets the handover's deadline to now. This node then gives up the copies that are waiting in
             <bdi>{place}</bdi>, even if no other node has replaced them. They may stay in the trash, and use space, for
             up to seven days.</p>
+            {DonatedSpaceSection.RenderWaiting(waiting)}
             {Html.Each(effects.Warnings, warning => Html.Of($"<p>{warning}.</p>"))}
             {consent}
             """));

@@ -61,7 +61,8 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
         var cap = current.InForce.Monthly.CapBytes;
         return (
             FormatRate(rules.Find(rule => rule.HasUp)?.Up ?? 0),
-            FormatRate(rules.Find(rule => rule.HasDown)?.Down ?? 0), cap == 0 ? Unlimited : ByteSize.Format(cap));
+            FormatRate(rules.Find(rule => rule.HasDown)?.Down ?? 0),
+            cap == 0 ? Unlimited : ByteSize.FormatExact((long)cap));
     }
 
     private async Task<DashboardPage> ReadAsync(
@@ -71,7 +72,7 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
         var (up, down, monthly) = FormatDefaults(current);
         var (always, scheduled) = form.Has("when") ? (FormValues.None, form) : (form, FormValues.None);
         Html RenderField(string name, string label, string value) =>
-            DashboardActionControls.OptionalField(name, label, always.Has(name) ? always[name] : value, Unlimited);
+            DashboardActionControls.SavedField(name, label, value, always, Unlimited);
         return new DashboardPage("Limits", Html.Of($"""
             <h1 class="title">Limits</h1>
             <div class="stack">
@@ -122,23 +123,17 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
             """);
     }
 
-    private static string FormatRate(ulong rate) => rate == 0 ? Unlimited : $"{ByteSize.Format(rate)}/s";
+    private static string FormatRate(ulong rate) => rate == 0 ? Unlimited : $"{ByteSize.FormatExact((long)rate)}/s";
 
-    /// <summary>
-    /// Saves only the limits whose form fields were edited, because saving the others would store rounded values and
-    /// override the configuration file. An empty field means unlimited.
-    /// </summary>
+    /// <summary>Saves the limits whose fields were edited. An empty field means unlimited.</summary>
     private async Task<DashboardActionResult> SetAsync(FormValues form, CancellationToken cancellation)
     {
-        var shown = FormatDefaults(await limits.ShowLimitsAsync(cancellation));
         var request = new SetLimitsRequest();
-        if (IsEdited("up", shown.Up)) request.Up = Parse(SettingValueType.Rate, form["up"]);
-        if (IsEdited("down", shown.Down)) request.Down = Parse(SettingValueType.Rate, form["down"]);
-        if (IsEdited("monthly", shown.Monthly)) request.Monthly = Parse(SettingValueType.Size, form["monthly"]);
+        if (form.IsEdited("up")) request.Up = Parse(SettingValueType.Rate, form["up"]);
+        if (form.IsEdited("down")) request.Down = Parse(SettingValueType.Rate, form["down"]);
+        if (form.IsEdited("monthly")) request.Monthly = Parse(SettingValueType.Size, form["monthly"]);
         if (request.HasUp || request.HasDown || request.HasMonthly) await limits.SetLimitsAsync(request, cancellation);
         return _done;
-
-        bool IsEdited(string name, string value) => form.Has(name) && form[name] != value;
     }
 
     private async Task<DashboardActionResult> ScheduleAsync(FormValues form, CancellationToken cancellation)

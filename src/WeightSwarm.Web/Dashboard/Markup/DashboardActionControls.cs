@@ -40,6 +40,16 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             spellcheck="false"></label>
         """);
 
+    /// <summary>
+    /// Renders a field for a value that is <paramref name="saved"/>, for use with <see cref="FormValues.IsEdited"/>.
+    /// After an error it keeps what was <paramref name="typed"/>, but only if that was an edit.
+    /// </summary>
+    public static Html SavedField(string name, string label, string saved, FormValues typed, string example = "") =>
+        Html.Of($"""
+            {OptionalField(name, label, typed.IsEdited(name) ? typed[name] : saved, example)}
+            {Hidden(FormValues.GetShownName(name), saved)}
+            """);
+
     public static Html Checkbox(string name, string label, bool isTicked = false) => Html.Of($"""
         <label class="choice"><input type="checkbox" name="{name}"{(isTicked ? " checked" : "")}><span
             >{label}</span></label>

@@ -22,4 +22,14 @@ internal readonly record struct FormValues(IFormCollection Fields)
     public List<string> GetAll(string name) => [.. Fields[name].Select(value => $"{value}".Trim()).Distinct()];
 
     public bool Has(string name) => Fields.ContainsKey(name);
+
+    /// <summary>Returns the name of the hidden field that has the saved value which a field was shown with.</summary>
+    public static string GetShownName(string name) => $"shown-{name}";
+
+    /// <summary>
+    /// Whether a field differs from the value that it was shown with. Saving any other field would undo a change that
+    /// was made elsewhere since. A script's fields count as edited.
+    /// </summary>
+    public bool IsEdited(string name) =>
+        Has(name) && (!Has(GetShownName(name)) || this[name] != this[GetShownName(name)]);
 }

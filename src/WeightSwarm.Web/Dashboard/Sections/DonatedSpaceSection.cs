@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
@@ -11,9 +12,15 @@ namespace WeightSwarm.Web.Dashboard.Sections;
 /// <summary>Renders the donated folders, their usage and the controls for changing them.</summary>
 internal static class DonatedSpaceSection
 {
-    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
+    private const int MaxWaiting = 5;
+
+    /// <summary>Renders the card. <paramref name="waiting"/> has each folder's handovers, or is null.</summary>
+    public static Html Render(
+        IReadOnlyCollection<DonationInfo> donations, ILookup<string, ReleaseInfo>? waiting,
+        DashboardActionControls controls) =>
         Html.Card("disk", "Your disk", "disks", $"""
-        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, hasNetwork: true, controls))
+        {(donations.Count > 0
+            ? Html.Each(donations, one => Render(one, waiting?[one.Path] ?? [], hasNetwork: true, controls))
             : Html.Of($"""
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
@@ -26,7 +33,7 @@ internal static class DonatedSpaceSection
         IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
         donations.Count == 0 ? Html.None : Html.Of($"""
         <div class="cards" id="controls">{Html.Card("disk", "Your disk", "disks",
-            $"{Html.Each(donations, donation => Render(donation, hasNetwork: false, controls))}")}</div>
+            $"{Html.Each(donations, donation => Render(donation, [], hasNetwork: false, controls))}")}</div>
         """);
 
     public static Html RenderBar(ulong usedBytes, ulong quotaBytes) => Html.Of($"""
@@ -35,7 +42,25 @@ internal static class DonatedSpaceSection
             rx="5"/></svg>
         """);
 
-    private static Html Render(DonationInfo donation, bool hasNetwork, DashboardActionControls controls)
+    /// <summary>Lists the models that wait to be handed over and what each waits for, the scarcest first.</summary>
+    public static Html RenderWaiting(IEnumerable<ReleaseInfo> releases)
+    {
+        var models = releases.OrderBy(release => release.Copies)
+            .GroupBy(release => ModelLabels.Format(release.Model, release.Selection)).ToList();
+        return models.Count == 0 ? Html.None : Html.Of($"""
+            <p>Waiting to be handed over:</p>
+            <ul class="jobs">{Html.Each(models.Take(MaxWaiting), model => Html.Of($"""
+                <li class="job"><b><bdi>{model.Key}</bdi></b>
+                <p class="small">{ByteSize.Format(model.Sum(release => (decimal)release.Bytes))} · {(
+                    ShellCommandMarkup.Plain(model.First().WaitsFor))}</p></li>
+                """))}</ul>
+            {(models.Count <= MaxWaiting ? Html.None
+                : Html.Of($"<p class=\"small\">And {Plural.Format(models.Count - MaxWaiting, "more model")}.</p>"))}
+            """);
+    }
+
+    private static Html Render(
+        DonationInfo donation, IEnumerable<ReleaseInfo> waiting, bool hasNetwork, DashboardActionControls controls)
     {
         var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
         var isMissing = donation.GetState() == DonationState.Away;
@@ -47,6 +72,7 @@ internal static class DonatedSpaceSection
             {(isMissing ? Html.None : RenderBar(used, quota))}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
+            {RenderWaiting(waiting)}
             {RenderHandover(donation, hasNetwork, controls)}
             {(isReturning ? Html.None : RenderChange(donation, controls))}
             {(isReturning && hasNetwork ? Html.None : RenderStop(donation, hasNetwork, controls))}
@@ -69,7 +95,8 @@ internal static class DonatedSpaceSection
         <details><summary>Change</summary>
         {controls.Form("donate", "Change", $"weightswarm donate SIZE {ShellQuoting.Quote(donation.Path)}", Html.Of($"""
             {DashboardActionControls.Hidden("path", donation.Path)}
-            {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
+            {DashboardActionControls.SavedField(
+                "size", "Total size", ByteSize.FormatExact((long)donation.QuotaBytes), FormValues.None, "500 GB")}
             """))}
         </details>
         """);
@@ -89,6 +116,9 @@ internal static class DonatedSpaceSection
 
     private static string DescribeState(DonationInfo donation) => donation.GetState() switch
     {
+        DonationState.Present when Handover.From(donation) is not null =>
+            $"{ByteSize.Format(donation.UsedBytes - donation.QuotaBytes)} is over the donated size, and is freed " +
+            "once its copies have been handed over.",
         DonationState.Present => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
         DonationState.Returning when donation is { SlicesHeld: 0, SlicesTrash: > 0 } =>
