@@ -305,7 +305,8 @@ public sealed class PublishedSitesHandler : IDisposable
 
     private static ModelOnSite Map(PublishedSite site, SiteModel model, ModelCommit? commit = null)
     {
-        var info = new ModelInfo(ModelReplyMapper.Map(null, [commit ?? model.Entry.FirstCommit])[0])
+        commit ??= model.Entry.GetLatestCommit();
+        var info = new ModelInfo(ModelReplyMapper.Map(null, [commit])[0])
         {
             State = ModelState.Active.ToName(),
             Selection = site.Labels.GetSelection(model.Entry),

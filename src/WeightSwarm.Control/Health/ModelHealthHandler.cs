@@ -181,7 +181,7 @@ public sealed class ModelHealthHandler(
 
     internal static V1.ModelHealth Map(ModelHealth health, ModelVerdict verdict, SwarmView view, bool withChoices)
     {
-        var commit = health.NamedCommit ?? health.Entry.FirstCommit;
+        var commit = health.NamedCommit ?? health.Entry.GetLatestCommit();
         return new()
         {
             Verdict = ModelVerdictMapper.Map(verdict, withChoices),

@@ -84,7 +84,7 @@ public sealed class ModelLookup(
         var unlisted = await DescribeUnlistedAsync(snapshot, cancellation);
         if (snapshot is null && unlisted.Count == 0) throw SwarmHandle.NoNetwork();
         var catalogued = (snapshot?.View?.Models ?? [])
-            .Select(m => ModelReplyMapper.MapCatalogued(snapshot!, m.Entry.FirstCommit));
+            .Select(m => ModelReplyMapper.MapCatalogued(snapshot!, m.Entry.GetLatestCommit()));
         var models = catalogued.Concat(unlisted).OrderBy(m => m.Name, StringComparer.Ordinal);
         return new V1.ListReply { Models = { models } };
     }
@@ -95,7 +95,7 @@ public sealed class ModelLookup(
     internal async Task<List<V1.ModelInfo>> DescribeUnlistedAsync(
         SwarmSnapshot? snapshot, CancellationToken cancellation)
     {
-        var unlisted = ListUnlisted(snapshot, store).ListFirstCommits();
+        var unlisted = ListUnlisted(snapshot, store).ListLatestCommits();
         return [.. unlisted.Zip(await MapAsync(unlisted, cancellation), AddLocalSlices)];
     }
 

@@ -31,8 +31,8 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
         var result = await lookup.SearchAsync(request.Text, entries, cancellation);
         if (!result.Best.IsEmpty)
         {
-            var reply = BuildReply(
-                snapshot!, FormatFoundBy(result.By), [.. result.Best.Select(one => (one.FirstCommit, NoFiles))], 0);
+            var commits = result.Best.ListLatestCommits();
+            var reply = BuildReply(snapshot!, FormatFoundBy(result.By), [.. commits.Select(one => (one, NoFiles))], 0);
             reply.AlsoMatching.Add(result.ListOtherNames());
             return reply;
         }
@@ -80,7 +80,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
         var healths = ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = [.. models] }))
             .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
-        var byName = snapshot.View!.Models.Select(model => model.Entry.FirstCommit)
+        var byName = snapshot.View!.Models.SelectMany(model => model.Entry.ListCommits())
             .ToLookup(commit => (commit.Model, commit.Revision));
         reply.Found.AddRange(found
             .Select(item => MapFound(

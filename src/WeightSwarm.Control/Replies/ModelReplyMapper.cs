@@ -67,7 +67,7 @@ internal static class ModelReplyMapper
             PiecesPerSlice = (uint)commit.Entry.PiecesPerSlice,
             Licence = commit.Entry.Licence,
             Source = commit.Entry.Source,
-            Origin = commit.Entry.Origin,
+            Origin = commit.Origin,
             TargetCopies = (uint)(view?.GetTarget(snapshot!.View!.Policy)
                 ?? (commit.Entry.Copies > 0 ? commit.Entry.Copies : snapshot?.View?.Policy.Copies ?? 0)),
             State = MapState(listing.State).ToName(),

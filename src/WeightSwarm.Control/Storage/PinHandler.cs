@@ -70,9 +70,9 @@ public sealed class PinHandler(
 
     private async Task<PinsReply> ListAsync(List<CatalogueEntry> changed, CancellationToken cancellation)
     {
-        var models = await lookup.MapAsync(changed.DistinctBy(one => one.ModelId).ListFirstCommits(), cancellation);
+        var models = await lookup.MapAsync(changed.DistinctBy(one => one.ModelId).ListLatestCommits(), cancellation);
         var view = await swarm.GetViewAsync(cancellation);
-        var pinned = await lookup.MapAsync(ListPinned(view).ListFirstCommits(), cancellation);
+        var pinned = await lookup.MapAsync(ListPinned(view).ListLatestCommits(), cancellation);
         return new PinsReply { Model = models.FirstOrDefault(), Changed = { models }, Pinned = { pinned } };
     }
 

@@ -50,7 +50,7 @@ internal static class SiteModelList
     {
         var revisions = model.Entry.ListCommits().Where(model.HasRefs).Prepend(model.Entry.GetLatestCommit())
             .Select(commit => model.FormatRevision(commit, RevisionLength)).Distinct();
-        return Join([.. revisions, FormatQuantisation(model), ByteSize.Format(model.Entry.Bytes)]);
+        return Join([.. revisions, FormatQuantisation(model), ByteSize.Format(model.Entry.GetLatestCommit().Bytes)]);
     }
 
     private static Html RenderRow(List<ListedModel> versions)
@@ -63,7 +63,7 @@ internal static class SiteModelList
         return Html.Of($"""
             <li class="model {(isAlone ? main.Site.Health : "")}" data-words="{(isAlone ? ListWords(main) : "")}"
             data-hashes="{(isAlone ? ListHashes(main) : "")}"
-            data-added="{versions.Max(version => version.Site.AddedMs)}" data-bytes="{entry.Bytes}"
+            data-added="{versions.Max(version => version.Site.AddedMs)}" data-bytes="{entry.GetLatestCommit().Bytes}"
             data-copies="{weakest.Site.Copies}" data-parameters="{entry.WeightMetadata?.Parameters ?? 0}">
             <div class="name"><a href="{main.GetPath(SitePages.Index)}"><bdi>{entry.Model}</bdi></a>
             <p class="small">{details}</p></div>

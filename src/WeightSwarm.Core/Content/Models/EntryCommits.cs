@@ -37,9 +37,16 @@ public static class EntryCommits
     public static ImmutableArray<CatalogueEntry> ListEntries(this IEnumerable<ModelCommit> commits) =>
         [.. commits.Select(commit => commit.Entry).Distinct<CatalogueEntry>(ReferenceEqualityComparer.Instance)];
 
-    /// <summary>Returns the commit that was main last; the first commit if none was.</summary>
-    public static ModelCommit GetLatestCommit(this CatalogueEntry entry) =>
-        entry.ListCommits().MaxBy(commit => commit.Aliases.FindRef(GitRef.Main)?.SeenMs ?? -1)!;
+    /// <summary>
+    /// Returns the commit that the entry's own name means: the one that was main last, or else the first commit.
+    /// </summary>
+    public static ModelCommit GetLatestCommit(this CatalogueEntry entry) => entry.ListCommits()
+        .Where(commit => commit.Model == entry.Model)
+        .MaxBy(commit => commit.Aliases.FindRef(GitRef.Main)?.SeenMs ?? -1)!;
+
+    /// <summary>Returns the <see cref="GetLatestCommit"/> of each entry.</summary>
+    public static ImmutableArray<ModelCommit> ListLatestCommits(this IEnumerable<CatalogueEntry> entries) =>
+        [.. entries.Select(GetLatestCommit)];
 
     /// <summary>Returns an entry's commit with this name and revision, or null.</summary>
     public static ModelCommit? FindCommit(this CatalogueEntry entry, string model, string revision) =>

@@ -36,6 +36,13 @@ public sealed record ModelCommit(CatalogueEntry Entry, CommitAttachment? Attachm
     /// <inheritdoc cref="CatalogueEntry.Revision"/>
     public string Revision => Attachment?.Revision ?? Entry.Revision;
 
+    /// <summary>
+    /// The base URL of this commit's files, if the entry's origin is a commit of the same repository; otherwise the
+    /// entry's origin, which may be empty.
+    /// </summary>
+    public string Origin => Model != Entry.Model || !IsAttached ? Entry.Origin
+        : Entry.Origin.Replace($"/resolve/{Entry.FirstCommit.Id}/", $"/resolve/{Id}/", StringComparison.Ordinal);
+
     /// <inheritdoc cref="CatalogueEntry.ProofHash"/>
     public Hash256? ProofHash => Attachment is null ? Entry.ProofHash : Attachment.ProofHash;
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -75,6 +76,7 @@ public sealed class ModelVerdictEvaluator(
         var (id, name) = ($"{model.Entry.ModelId}", reach.View.Labels.GetLabel(model.Entry));
         var awaitsHolders = hasMoved?.Invoke(model.Entry.ModelId) == true;
         return awaitsHolders || !MayRefetch(model) ? LostModelRemedy.Format(id, awaitsHolders, name, context.CanCurate)
-            : LostModelRemedy.FormatHosted(id, name, OriginStatusMessages.GetHost(model, reach.View.Policy), forSpace);
+            : LostModelRemedy.FormatHosted(
+                model.Entry.FirstCommit, name, OriginStatusMessages.GetHost(model, reach.View.Policy), forSpace);
     }
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Content.Models;
+
 namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>Words the remedy for a lost model, for every report that shows one.</summary>
@@ -23,13 +25,19 @@ public static class LostModelRemedy
         RiskyRemedy.Withdraw(modelId, name).Or(FormatRecovery(modelId, name));
 
     /// <summary>Returns the choices if the origin may still have the model. They include no withdrawal.</summary>
-    /// <param name="modelId">The model's id in hex.</param>
+    /// <param name="commit">The commit that the origin names.</param>
     /// <param name="name">The model's name.</param>
     /// <param name="host">The origin's host name.</param>
     /// <param name="forSpace">The ways to get a node that can store the model; none if there is one.</param>
-    internal static RemedyList FormatHosted(string modelId, string name, string host, RemedyList forSpace) =>
+    internal static RemedyList FormatHosted(ModelCommit commit, string name, string host, RemedyList forSpace) =>
         RemedyList.FromString($"As long as {host} has it, a node with free space downloads it from there again")
-            .Or(forSpace).Or(FormatRecovery(modelId, name));
+            .Or(SuggestDownload(commit, name)).Or(forSpace).Or(FormatRecovery($"{commit.ModelId}", name));
+
+    // Adding a selection's commit would download all of its files.
+    private static RemedyList SuggestDownload(ModelCommit commit, string name) => !ModelName.IsCommit(commit.Revision)
+        ? "To download it yourself, add the same files again"
+        : RemedyAction.Add($"{commit.Repository}@{commit.Revision}", $"Download {name} again")
+            .Suggest(command => $"To download it yourself, run {command}");
 
     private static RemedyList FormatRecovery(string modelId, string name) =>
         RemedyAction.Add(MagnetPrefix + modelId, $"Bring {name} back").Suggest(

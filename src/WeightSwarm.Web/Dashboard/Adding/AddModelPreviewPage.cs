@@ -85,8 +85,9 @@ internal static class AddModelPreviewPage
         return Html.Of($"""
             <section class="card" aria-label="The model">
             <dl class="facts">
-            <div><dt>Size</dt><dd>{ByteSize.Format(model.Bytes)} in {Plural.Format(model.Files, "file")}</dd></div>
-            <div><dt>Contents</dt><dd>{Html.Each(model.Lines, line => Html.Of($"""
+            <div><dt>Size</dt><dd id="picked-size">{ByteSize.Format(model.Bytes)} in {(
+                Plural.Format(model.Files, "file"))}</dd></div>
+            <div id="contents"><dt>Contents</dt><dd>{Html.Each(model.Lines, line => Html.Of($"""
                 <bdi>{line.Path}</bdi> <span class="small">{ByteSize.Format(line.Bytes)}</span><br>
                 """))}</dd></div>
             <div><dt>Licence</dt><dd>{FormatLicence(model)}</dd></div>

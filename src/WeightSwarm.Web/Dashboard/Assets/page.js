@@ -87,6 +87,12 @@ function showSelection() {
   const size = formatBytes(picked.reduce((sum, box) => sum + Number(box.dataset.bytes), 0));
   document.querySelector(".picked").textContent = picked.length ? `${picked.length} selected, ${size}` : "Select all";
   for (const button of all.form.querySelectorAll("button")) button.disabled = picked.length === 0;
+  const total = document.getElementById("picked-size");
+  if (!total) return;
+  total.textContent = `${size} in ${picked.length} ${picked.length === 1 ? "file" : "files"}`;
+  // The server's summary describes the files that were ticked at first.
+  const isEdited = [...document.querySelectorAll(".pick")].some(box => box.checked !== box.defaultChecked);
+  document.getElementById("contents").hidden = isEdited;
 }
 
 function changeSelection({ target }) {
@@ -105,7 +111,7 @@ function showStale(reason) {
 }
 
 async function refresh() {
-  // The response to a form cannot be fetched again.
+  // The response to a form never changes.
   if (document.hidden || intervalMs === 0 || location.pathname.includes("/do/")) return;
   try {
     const response = await fetch(location.pathname + location.search, { headers: { Accept: "text/html" } });

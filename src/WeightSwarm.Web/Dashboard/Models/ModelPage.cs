@@ -39,6 +39,8 @@ internal sealed class ModelPage(
         var (view, id, name) = (snapshot!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
         // Commands refer to the model by its name if that is unique.
         var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
+        // An id alone would restore the first commit.
+        var restorable = !isLatest ? link : shown.IsAttached && handle != name ? $"{handle}@{shown.Id[..12]}" : handle;
         var places = FailureDomainNodeGroup.GroupNodes(
             view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
         var commit = shown.ExactName;
@@ -58,13 +60,13 @@ internal sealed class ModelPage(
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
             {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), hasSource, controls)}
-            {(hasSource ? RenderDownload(show, link == id ? handle : link, link, controls) : Html.None)}
+            {(hasSource ? RenderDownload(show, shown, restorable, link, controls) : Html.None)}
             {RenderFiles(show, link, linksFiles)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
-            {(isLost ? Html.None : ModelRequirementsSection.Render(show))}
+            {(isLost ? Html.None : ModelRequirementsSection.Render(show, controls))}
             {ModelProvenanceSection.Render(
                 show, show.ProofKept ? proofs.GetOrStartCheck(commit) : null, copies?.Origin, now)}
             {withdrawal}
@@ -99,7 +101,8 @@ internal sealed class ModelPage(
     }
 
     /// <summary>Renders the ways to get a model, given by name or id, as plain files.</summary>
-    private static Html RenderDownload(ShowReply show, string name, string link, DashboardActionControls controls) =>
+    private static Html RenderDownload(
+        ShowReply show, ModelCommit commit, string name, string link, DashboardActionControls controls) =>
         Html.Card("restore", "Download", "restore", $"""
         {(!controls.IsOwner ? Html.None : Html.Of($"""
             <p class="go"><a class="button" href="{ModelDownloadEndpoint.GetArchiveUrl(link)}"
@@ -109,7 +112,8 @@ internal sealed class ModelPage(
         <p>Restore the model as plain, verified files on the node:</p>
         {ShellCommandMarkup.Line($"weightswarm restore {ShellQuoting.Quote(name)} FOLDER")}
         {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
-            <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a></p>
+            <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a>{(
+                commit.IsAttached ? $", which gives you its first commit, {commit.Entry.FirstCommit.Id[..8]}" : "")}</p>
             """))}
         """);
 

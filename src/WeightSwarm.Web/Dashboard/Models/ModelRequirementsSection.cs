@@ -9,20 +9,24 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// <summary>Renders a model's properties and dependencies.</summary>
 internal static class ModelRequirementsSection
 {
-    public static Html Render(ShowReply show) => Html.Card("needs", "Requirements", "", $"""
+    public static Html Render(ShowReply show, DashboardActionControls controls) =>
+        Html.Card("needs", "Requirements", "", $"""
         {(show.Needed.Count == 0 ? Html.Of($"<p>{DescribeNoDependencies(show)}</p>")
-            : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, Render)}</ul>"))}
+            : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, needed => Render(needed, controls))}</ul>"))}
         {(show.Facts is { } facts ? Render(facts) : Html.None)}
         """);
 
     private static string DescribeNoDependencies(ShowReply show) => show.Facts is null
         ? "This model's files have not been inspected." : "This model does not depend on any other model.";
 
-    private static Html Render(NeededInfo needed) => Html.Of($"""
+    private static Html Render(NeededInfo needed, DashboardActionControls controls) => Html.Of($"""
         <li><bdi>{needed.GetReference()}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed)}</span>
-        {(needed.IsMissing()
-            ? ShellCommandMarkup.Line(ChosenHubs.FormatAddCommand(needed.GetReference(), needed.Hub))
-            : Html.None)}</li>
+        {(!needed.IsMissing() ? Html.None : controls.Form(
+            "review-add", $"Add {needed.Model}", ChosenHubs.FormatAddCommand(needed.GetReference(), needed.Hub),
+            Html.Of($"""
+                {DashboardActionControls.Hidden(RemedyMarkup.SubjectField, needed.GetReference())}
+                {DashboardActionControls.Hidden(RemedyMarkup.ValueField, needed.Hub)}
+                """)))}</li>
         """);
 
     private static string FormatParts(NeededInfo needed) =>

@@ -59,6 +59,10 @@ public sealed class CommitAttachmentTests
     }
 
     [Fact]
+    public void LatestCommit_IsNotThatOfAnotherRepositoryWithTheSameWeights() => Assert.Equal(
+        Commit(1), _entry.Attach([Create(1), Create(2) with { Model = "other/copy" }]).GetLatestCommit().Revision);
+
+    [Fact]
     public void Suggestion_NamesAnAvailableEntryOfTheSameCommit()
     {
         var part = NamedEntry.Create("org/m", $"{Commit(0)}+0a0b0c0d", 2);
