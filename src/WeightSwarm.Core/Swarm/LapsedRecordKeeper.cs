@@ -9,10 +9,15 @@ namespace WeightSwarm.Core.Swarm;
 /// Removes expired records from the view and the database, but keeps those that describe an offline node and its
 /// replicas until the node's grace period ends. A lease runs from the last renewal, which may be a day before the node
 /// went offline, and peers reject longer leases. Lapsed records are no longer in the record set, so they are never
-/// sent.
+/// sent. The records with which nodes have left are kept too, so that those nodes keep their names.
 /// </summary>
 internal sealed class LapsedRecordKeeper(SwarmComponents parts)
 {
+    /// <summary>The most expired departures that are kept. The oldest is dropped first.</summary>
+    internal const int MaxDepartures = 128;
+
+    private readonly List<Record> _departures = [];
+
     // By author: the lapsed records, and the monotonic time by which any grace period must have ended.
     private readonly SortedDictionary<NodeId, (List<Record> Records, long LatestMs)> _kept = [];
 
@@ -22,6 +27,7 @@ internal sealed class LapsedRecordKeeper(SwarmComponents parts)
     public void Update(Instant now)
     {
         foreach (var record in Keep(parts.Records.Expire(now), now)) parts.Updater.OnRemoved(record, now);
+        DropOldDepartures(now);
         NextDueMs = long.MaxValue;
         if (_kept.Count == 0) return;
         foreach (var (author, (records, latestMs)) in _kept.ToList())
@@ -39,8 +45,8 @@ internal sealed class LapsedRecordKeeper(SwarmComponents parts)
     }
 
     /// <summary>
-    /// Handles the stored records that expired before this run. Returns those that it has put back in the view until
-    /// <see cref="Update"/> decides, and deletes the others.
+    /// Handles the stored records that expired before this run. Puts back in the view those that
+    /// <see cref="Update"/> must decide on, and deletes the others. Returns the leases among the former.
     /// </summary>
     public List<Record> Restore(IReadOnlyList<Record> expired, Instant now)
     {
@@ -49,13 +55,18 @@ internal sealed class LapsedRecordKeeper(SwarmComponents parts)
         foreach (var record in dropped) parts.Outbox.Add(new CoreOutput.DeleteRecordRequest(record));
         List<Record> kept = [.. expired.Except(dropped)];
         foreach (var record in kept) parts.Updater.OnAccepted(record, now);
-        return kept;
+        return kept.FindAll(IsLease);
     }
 
-    /// <summary>Keeps the records that may still be within their author's grace period; returns the others.</summary>
+    /// <summary>Keeps departures, and leases that may still be within a grace period; returns the others.</summary>
     private List<Record> Keep(IReadOnlyList<Record> expired, Instant now)
     {
         if (expired.Count == 0) return [];
+        foreach (var departure in expired.Where(IsDeparture).OrderBy(record => record.IssuedMs))
+        {
+            _departures.RemoveAll(earlier => earlier.Author == departure.Author);
+            _departures.Add(departure);
+        }
         var timings = parts.Records.Timings;
         var extraMs = timings.GraceMs + timings.LeaseRenewMs - timings.LeaseTtlMs;
         var leases = expired.Where(IsLease).ToLookup(record => record.Author);
@@ -70,8 +81,22 @@ internal sealed class LapsedRecordKeeper(SwarmComponents parts)
             var earlier = _kept.GetValueOrDefault(records.Key).Records ?? [];
             _kept[records.Key] = ([.. records.Concat(earlier).DistinctBy(r => r.Key)], now.MonotonicMs + leftMs);
         }
-        return [.. expired.Where(record => !IsLease(record) || !kept.Contains(record.Author))];
+        return [.. expired.Where(record => IsLease(record) ? !kept.Contains(record.Author) : !IsDeparture(record))];
     }
+
+    private void DropOldDepartures(Instant now)
+    {
+        var surplus = _departures.Count - MaxDepartures;
+        if (surplus <= 0) return;
+        // A node that has returned has replaced its record.
+        foreach (var record in _departures.Take(surplus))
+            if (parts.Views.Departed.ContainsKey(record.Author) && parts.Records.Find(record.Key) is null)
+                parts.Updater.OnRemoved(record, now);
+        _departures.RemoveRange(0, surplus);
+    }
+
+    private bool IsDeparture(Record record) =>
+        record is { Kind: RecordKind.Node, IsRetraction: true } && record.Author != parts.Self;
 
     private bool IsLease(Record record) => record.Author != parts.Self && !record.IsRetraction
         && (record.Kind == RecordKind.Renewal || LeaseRenewalCodec.MayRenew(record.Kind));

@@ -334,6 +334,8 @@ public sealed class SwarmCore
     public CuratorStorageBudgetChecker Curation => _parts.Views.Curation;
     /// <summary>Each known node's published description of itself, by node id.</summary>
     public ImmutableSortedDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.FrozenNodes;
+    /// <summary>The names, which may be empty, of the latest nodes that have announced that they left.</summary>
+    public ImmutableSortedDictionary<NodeId, string> Departed => _parts.Views.Departed;
     /// <summary>The blocked and the approved members.</summary>
     public MemberRoster Roster => _parts.Views.Members.Roster;
 

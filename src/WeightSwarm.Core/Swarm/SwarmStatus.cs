@@ -27,6 +27,9 @@ public class SwarmStatus(SwarmCore core)
     /// <inheritdoc cref="SwarmCore.Nodes"/>
     public ImmutableSortedDictionary<NodeId, V1.Node> Nodes { get; } = core.Nodes;
 
+    /// <inheritdoc cref="SwarmCore.Departed"/>
+    public ImmutableSortedDictionary<NodeId, string> Departed { get; } = core.Departed;
+
     /// <inheritdoc cref="SwarmCore.Roster"/>
     public MemberRoster Roster { get; } = core.Roster;
 
@@ -57,8 +60,8 @@ public class SwarmStatus(SwarmCore core)
     /// <inheritdoc cref="SwarmCore.Plan"/>
     public ReplicationPlan Plan { get; } = core.Plan;
 
-    /// <summary>Returns a member's display name; empty if it has none or is unknown.</summary>
-    public string GetName(NodeId node) => Nodes.GetValueOrDefault(node)?.Name ?? "";
+    /// <summary>Returns the display name of a member or a departed node; empty if it has none or is unknown.</summary>
+    public string GetName(NodeId node) => Nodes.GetValueOrDefault(node)?.Name ?? Departed.GetValueOrDefault(node, "");
 
     /// <summary>Returns "name (short id)", or only the short id if the member has no name.</summary>
     public string Describe(NodeId node) => NodeName.Format(GetName(node), node.ShortId);

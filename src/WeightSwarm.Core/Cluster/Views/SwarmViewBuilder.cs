@@ -41,6 +41,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     public MemberTable Members { get; } = new(self, salt);
 
+    /// <summary>The names of the nodes that have announced that they left. A name may be empty.</summary>
+    public ImmutableSortedDictionary<NodeId, string> Departed { get; private set; } =
+        ImmutableSortedDictionary<NodeId, string>.Empty;
+
     private TimingProfile Timings => _charter?.Policy.Timings ?? TimingProfile.Real;
 
     /// <summary>
@@ -61,10 +65,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 UpdateRoster();
                 break;
             case RecordKind.Node when record.IsRetraction:
+                OnExpired(record, now);
+                Departed = Departed.SetItem(record.Author, RecordBodyCodec.ReadNode(record).Name);
+                break;
             case RecordKind.Entry when RecordBodyCodec.IsMisnamed(record):
                 OnExpired(record, now);
                 break;
             case RecordKind.Node:
+                Departed = Departed.Remove(record.Author);
                 if (Members.Apply(record, now)) Version++;
                 break;
             case RecordKind.Entry:
@@ -100,6 +108,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 break;
             case RecordKind.Node:
                 Members.Remove(record.Author);
+                Departed = Departed.Remove(record.Author);
                 Version++;
                 break;
             case RecordKind.Entry:

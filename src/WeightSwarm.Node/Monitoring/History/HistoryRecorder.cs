@@ -49,7 +49,8 @@ public sealed class HistoryRecorder(
         if (snapshot.ClockSuspectReason is not null) return;
         _detector.Observe(new NetworkObservation(
             $"network:{snapshot.Network}", snapshot.GetReachability(now)!, health, !snapshot.Peers.IsEmpty, unheard!,
-            snapshot.GetName));
+            snapshot.GetName)
+        { Departed = snapshot.Departed.Keys });
         if (!_detector.IsSettled) return;
         // A new entry can arrive before the record of its first copy, and the chart keeps each hour's minimum.
         bool IsNew(ModelHealth model) => model.Counted == 0

@@ -18,7 +18,11 @@ namespace WeightSwarm.Node.Monitoring.History;
 /// <param name="GetName">Returns a member's name, which may be empty.</param>
 internal sealed record NetworkObservation(
     string Network, PeerReachability Reach, ModelHealthReport Health, bool HasPeers,
-    IReadOnlyDictionary<NodeId, long> UnheardSinceMs, Func<NodeId, string> GetName);
+    IReadOnlyDictionary<NodeId, long> UnheardSinceMs, Func<NodeId, string> GetName)
+{
+    /// <summary>The nodes that have announced that they left.</summary>
+    public IEnumerable<NodeId> Departed { get; init; } = [];
+}
 
 /// <summary>
 /// Derives history events by comparing the network with the stored facts. A view is outdated after a start or a sleep,
@@ -57,7 +61,8 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
         foreach (var (id, state) in _states.Where(pair => !present.Contains(pair.Key)))
             if (state.Subject is { NodeId.Length: > 0 } && IsConfirmed($"left {id}"))
             {
-                Emit(state, "left", "left the network, or has been offline for too long");
+                var isAnnounced = seen.Departed.Any(node => $"{node}" == id);
+                Emit(state, "left", isAnnounced ? "left the network" : "has been offline for too long, or has left");
                 _states = _states.Remove(id);
             }
             else if (state is { Subject.Model.Length: > 0, Gone: false })
