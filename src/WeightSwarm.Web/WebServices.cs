@@ -56,6 +56,7 @@ public static class WebServices
         .Add<CataloguePage>()
         .Add<MembersPage>()
         .Add<MemberActions>()
+        .Add<CuratorActions>()
         .Add<ProposalsPage>()
         .Add<RepositoryLookup>()
         .Add<AddModelPage>()

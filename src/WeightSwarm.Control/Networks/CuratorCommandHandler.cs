@@ -10,12 +10,13 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Networks;
 
 /// <summary>Handles <c>network curator</c>, which decides who may add models.</summary>
-internal sealed class CuratorCommandHandler(
+public sealed class CuratorCommandHandler(
     SwarmHandle swarm, Clock clock, NetworkMembershipService network, CuratorPermissionService curators,
     RuleSigner rules) : IControlHandler
 {
     private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
 
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
     [
         new("ListCurators", ListCuratorsAsync),
@@ -23,24 +24,39 @@ internal sealed class CuratorCommandHandler(
         new("RemoveCurator", RemoveCuratorAsync),
     ];
 
+    /// <summary>Lists the founder and the curators.</summary>
     public Task<CuratorsReply> ListCuratorsAsync(CancellationToken cancellation) =>
         BuildCuratorsReplyAsync(default, cancellation);
 
+    /// <summary>Appoints a curator, or replaces its limits. Only the founder may do that.</summary>
     public async Task<CuratorsReply> AddCuratorAsync(AddCuratorRequest request, CancellationToken cancellation)
     {
         if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
             throw new CommandException(
                 ErrorCode.BadScope,
-                $"--scope must be printable text of at most 256 characters (it has {request.Scope.Length})");
+                $"the scope must be printable text of at most 256 characters (it has {request.Scope.Length})");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
             throw new CommandException(
-                ErrorCode.BadLimit, "--budget must be at most 1 EiB, and --for at most 100 years");
+                ErrorCode.BadLimit, "the budget must be at most 1 EiB, and the term at most 100 years");
         var takeover = await curators.AddAsync(
             request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
             cancellation);
         return await BuildCuratorsReplyAsync(takeover, cancellation);
     }
 
+    /// <summary>Previews a removal in which the founder takes over the curator's models and approvals.</summary>
+    public Task<CopyLossPreview> PreviewRemovalAsync(string node, CancellationToken cancellation)
+    {
+        var charter = swarm.RequireCharter();
+        var id = curators.Find(node).Key;
+        var after = charter with { Curators = charter.Curators.RemoveAll(curator => curator.Key == id) };
+        // The founder approves the node itself only if the network requires approval.
+        return CopyLossPreview.ComputeAsync(
+            swarm, core => charter.Policy.RequiresApproval ? core.Roster : core.Roster with { Charter = after },
+            "The node is new, so it is on probation again unless you approve it. Nothing is deleted", cancellation);
+    }
+
+    /// <summary>Removes a curator. Only the founder may do that.</summary>
     public async Task<CuratorsReply> RemoveCuratorAsync(RemoveCuratorRequest request, CancellationToken cancellation)
     {
         var removal = await curators.RemoveAsync(

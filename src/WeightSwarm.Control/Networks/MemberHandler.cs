@@ -11,6 +11,8 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
+using MemberList = WeightSwarm.Core.Protocol.Records.MemberList;
+using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 
 namespace WeightSwarm.Control.Networks;
 
@@ -19,6 +21,10 @@ public sealed class MemberHandler(
     SwarmHandle swarm, NodeStore store, NetworkMembershipService network, SigningKeySelector keys,
     RuleSigner rules) : IControlHandler
 {
+    private const string BlockEffect =
+        "A blocked node's copies, downloads and proposals do not count. Nothing is deleted, and it can still read " +
+        "the catalogue and the models";
+
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
     [
@@ -30,8 +36,35 @@ public sealed class MemberHandler(
     ];
 
     /// <summary>Lists the members, and whether their replicas count.</summary>
-    public async Task<MembersReply> ListAsync(CancellationToken cancellation) =>
-        Map(await swarm.RequireSnapshotAsync(cancellation));
+    public async Task<MembersReply> ListAsync(CancellationToken cancellation)
+    {
+        var (snapshot, revoked) = await swarm.QueryNetworkAsync(
+            core => (core.Snapshot, Revoke(core, core.Roster.Listed.Approved)), cancellation);
+        var revocable = snapshot.Roster.Listed.Approved.Where(id => !revoked.IsApproved(id)).Select(id => $"{id}")
+            .ToHashSet();
+        var reply = Map(snapshot);
+        foreach (var member in reply.Members) member.Revocable = member.Approved && revocable.Contains(member.NodeId);
+        return reply;
+    }
+
+    /// <summary>Previews blocking nodes. A block on this node alone has the same effect on its counts.</summary>
+    public Task<CopyLossPreview> PreviewBlockAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    {
+        var nodes = Resolve(request, isBlock: true);
+        return CopyLossPreview.ComputeAsync(
+            swarm, core => core.Roster with { BlockedHere = core.Roster.BlockedHere.Union(nodes) }, BlockEffect,
+            cancellation);
+    }
+
+    /// <summary>Previews revoking this node's approvals of nodes.</summary>
+    public Task<CopyLossPreview> PreviewRevocationAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    {
+        var nodes = Resolve(request, isBlock: false);
+        var effect = swarm.RequireCharter().Policy.RequiresApproval
+            ? "Copies count only on approved nodes" : "Without approval, a new node is on probation again";
+        return CopyLossPreview.ComputeAsync(
+            swarm, core => Revoke(core, nodes), $"{effect}. Nothing is deleted", cancellation);
+    }
 
     /// <summary>Blocks or unblocks nodes for this node alone.</summary>
     public async Task<MembersReply> BlockHereAsync(ChangeMembersRequest request, CancellationToken cancellation)
@@ -129,14 +162,23 @@ public sealed class MemberHandler(
         var reply = Map(snapshot);
         if (!undo)
             reply.Notes.Add(
-                "A blocked node's copies, downloads and proposals do not count. Nothing was deleted, and it can " +
-                "still read the catalogue and the models. Keys are free, so it can rejoin under a new id" +
+                $"{BlockEffect}. Keys are free, so it can rejoin under a new id" +
                 (network.IsFounder && snapshot.Charter is { Policy.RequiresApproval: false }
                     ? "; to count only nodes that you approve, run `weightswarm network set --approval on`" : ""));
         else
             reply.Notes.AddRange(nodes.Where(snapshot.Roster.IsBlocked).Select(node =>
                 $"{snapshot.Describe(node)} is still {MemberRoster.Describe(snapshot.Roster.GetStanding(node))}"));
         return reply;
+    }
+
+    /// <summary>Returns the roster without this node's approvals of some nodes. Other keys' approvals stay.</summary>
+    private MemberRoster Revoke(SwarmCore core, IEnumerable<NodeId> nodes)
+    {
+        var (founder, listed) = (new NodeId(core.Network.Hash), core.Roster.Listed);
+        var own = network.IsFounder ? founder : core.Self;
+        var others = core.ListRecords(record => record.Kind == RecordKind.MemberList && record.Author != own);
+        var approved = listed.Approved.Except(nodes).Union(MemberList.Read(others, founder).Approved);
+        return core.Roster with { Listed = listed with { Approved = approved } };
     }
 
     /// <summary>Resolves every id before anything changes. A full id need not belong to a member yet.</summary>
@@ -157,7 +199,8 @@ public sealed class MemberHandler(
     private static string FormatIds(IEnumerable<NodeId> nodes) => string.Join(' ', nodes.Select(node => node.ShortId));
 
     private static IEnumerable<NodeId> ListIds(SwarmStatus status) => status.Nodes.Keys
-        .Union(status.Roster.Listed.Approved).Union(status.Roster.Listed.Blocked).Union(status.Roster.BlockedHere);
+        .Union(status.Roster.Listed.Approved).Union(status.Roster.Listed.Blocked).Union(status.Roster.BlockedHere)
+        .Union(status.Charter?.Curators.Select(curator => curator.Key) ?? []);
 
     private static MembersReply Map(SwarmSnapshot snapshot) => new()
     {
@@ -184,6 +227,8 @@ public sealed class MemberHandler(
         Self = id == snapshot.Self,
         Standing = FormatStanding(snapshot.View, snapshot.Roster, id, snapshot.Nodes.ContainsKey(id)),
         Approved = snapshot.Roster.IsApproved(id),
+        Founder = id == snapshot.Charter?.FounderNode,
+        Left = snapshot.Departed.ContainsKey(id),
         Subnets = { (location?.Subnets ?? []).Select(FailureDomains.WithoutFamily) },
         Evidence = (location?.Evidence ?? LocationEvidence.None).ToString().ToLowerInvariant(),
     };

@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Networks;
 
-/// <summary>Describes the effects of changing networks, for the CLI and the dashboard.</summary>
+/// <summary>Describes the effects of changing networks or curators, for the CLI and the dashboard.</summary>
 public static class NetworkChangeMessages
 {
     /// <summary>Introduces the list of models that the network cannot restore without this node.</summary>
@@ -17,6 +17,11 @@ public static class NetworkChangeMessages
             yield return "The network you are leaving is private. Its models are shared in the new one only if you " +
                 "offer them to its catalogue or it already lists them.";
     }
+
+    /// <summary>Says what became of a removed curator's models.</summary>
+    public static string DescribeCuratorRemoval(CuratorsReply reply) =>
+        $"{Plural.Format(reply.TakenOver, "model")} now curated by the founder, {reply.Dropped} dropped from the " +
+        "catalogue; no copies were deleted";
 
     /// <summary>Says who can fetch the models that are offered to a network, and if they are only proposals.</summary>
     public static string DescribeAudience(NetworkInfo network)

@@ -54,6 +54,20 @@ public sealed class NetworkCommandHandler(
         return reply;
     }
 
+    /// <summary>Previews the request's target and approval rule, the only rules that can lower a count.</summary>
+    public Task<CopyLossPreview> PreviewAsync(SetNetworkRequest request, CancellationToken cancellation)
+    {
+        var charter = swarm.RequireCharter();
+        var policy = Apply(request.Copies, domains: "", charter.Policy);
+        if (request.HasApproval) policy = policy with { RequiresApproval = request.Approval };
+        var note = request.Approval
+            ? "Copies would count only on this node, on curators and on approved nodes. Nothing is deleted. To keep " +
+                "the other nodes' copies counting, approve those nodes first"
+            : $"A lost copy is replaced only up to the target. {DescribeSurplusDeletion(policy.Timings.SurplusMs)}";
+        return CopyLossPreview.ComputeAsync(
+            swarm, core => core.Roster with { Charter = charter with { Policy = policy } }, note, cancellation);
+    }
+
     /// <summary>Sets one model's target; 0 restores the network's default.</summary>
     public async Task<ModelCopiesReply> SetModelCopiesAsync(
         SetModelCopiesRequest request, CancellationToken cancellation)
@@ -117,8 +131,8 @@ public sealed class NetworkCommandHandler(
         },
     };
 
-    private static int CheckCopies(uint copies) => copies <= 64
-        ? (int)copies : throw new CommandException(ErrorCode.BadCopies, $"--copies {copies} is over the limit of 64");
+    private static int CheckCopies(uint copies) => copies <= 64 ? (int)copies
+        : throw new CommandException(ErrorCode.BadCopies, $"the number of copies must be from 1 to 64, not {copies}");
 
     private static string DescribeSurplusDeletion(long settleMs) =>
         $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and may keep " +

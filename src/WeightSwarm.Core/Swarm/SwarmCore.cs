@@ -339,6 +339,9 @@ public sealed class SwarmCore
     /// <summary>The blocked and the approved members.</summary>
     public MemberRoster Roster => _parts.Views.Members.Roster;
 
+    /// <summary>Returns a view as it would be with other blocks and approvals, without changing anything.</summary>
+    public SwarmView WithRoster(SwarmView view, MemberRoster roster) => _parts.Views.Members.WithRoster(view, roster);
+
     /// <summary>Returns the members that one key has approved or blocked.</summary>
     public MemberList GetMemberList(NodeId author) =>
         MemberList.Read(ListRecords(r => r.Kind == RecordKind.MemberList && r.Author == author), new(Network.Hash));

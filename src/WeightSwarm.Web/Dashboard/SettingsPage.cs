@@ -17,13 +17,15 @@ internal sealed class SettingsPage(
 {
     private const string PagePath = "/settings";
 
+    private static readonly FormField _name = new("name", "Name that other nodes show", "attic-nas");
+    private static readonly FormField _copies = new("copies", "Copies of each model");
+
     public void Map(WebApplication app)
     {
         app.MapPage(PagePath, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
         MapForm(app, "name", SetNameAsync);
-        MapForm(app, "target", (form, stop) =>
-            SetRulesAsync(form, new() { Copies = ParseCopies(form["copies"]) }, stop));
-        MapForm(app, "approval", (form, stop) => SetRulesAsync(form, new() { Approval = form.Has("on") }, stop));
+        MapForm(app, "target", SetTargetAsync);
+        MapForm(app, "approval", SetApprovalAsync);
         MapForm(app, "add-webhook", AddWebhookAsync);
         MapForm(app, "test-webhook", (form, stop) => TestAsync(form, form["address"], stop));
         MapForm(app, "remove-webhook", (form, _) =>
@@ -39,8 +41,25 @@ internal sealed class SettingsPage(
 
     private async Task<DashboardActionResult> SetNameAsync(FormValues form, CancellationToken cancellation)
     {
-        await labels.SetLabelsAsync(new SetLabelsRequest { Name = form["name"] }, cancellation);
+        if (form.IsEdited(_name.Name)) await labels.SetLabelsAsync(new() { Name = form[_name.Name] }, cancellation);
         return DashboardActionResult.Redirect(PagePath);
+    }
+
+    private async Task<DashboardActionResult> SetTargetAsync(FormValues form, CancellationToken cancellation)
+    {
+        if (!form.IsEdited(_copies.Name)) return DashboardActionResult.Redirect(PagePath);
+        var request = new SetNetworkRequest { Copies = ParseCopies(form[_copies.Name]) };
+        var preview = await network.PreviewAsync(request, cancellation);
+        return CopyLossPage.Ask(preview, form, $"Lower the target to {request.Copies}?", "target", "Lower the target")
+            ?? await SetRulesAsync(form, request, cancellation);
+    }
+
+    private async Task<DashboardActionResult> SetApprovalAsync(FormValues form, CancellationToken cancellation)
+    {
+        var request = new SetNetworkRequest { Approval = form.Has("on") };
+        var preview = await network.PreviewAsync(request, cancellation);
+        return CopyLossPage.Ask(preview, form, "Require approval of nodes?", "approval", "Require approval")
+            ?? await SetRulesAsync(form, request, cancellation);
     }
 
     private static uint ParseCopies(string text) =>
@@ -74,7 +93,7 @@ internal sealed class SettingsPage(
     private async Task<DashboardPage> ReadAsync(
         DashboardActionControls controls, FormValues form, CancellationToken cancellation)
     {
-        var name = form.Has("name") ? form["name"] : (await labels.ShowLabelsAsync(cancellation)).Name;
+        var name = (await labels.ShowLabelsAsync(cancellation)).Name;
         var rules = await network.GetInfoAsync(cancellation);
         return new DashboardPage("Settings", Html.Of($"""
             <h1 class="title">Settings</h1>
@@ -82,8 +101,7 @@ internal sealed class SettingsPage(
             {(rules is { CharterKnown: true } ? RenderRules(rules, controls, form) : Html.None)}
             {RenderAlerts(controls, form)}
             {Html.Card("node", "This node", "", $"""
-                {controls.Form("name", "Set the name", "weightswarm labels set --name NAME",
-                    DashboardActionControls.OptionalField("name", "Name that other nodes show", name, "attic-nas"))}
+                {controls.Form("name", "Set the name", "weightswarm labels set --name NAME", _name.Render(form, name))}
                 {controls.Link("/limits", "Edit limits", "weightswarm limits")}
                 {controls.Link("/password", "Change the password", "weightswarm dashboard password")}
                 """)}
@@ -99,9 +117,7 @@ internal sealed class SettingsPage(
             on {(rules.Approval ? "approved nodes only" : "all nodes")}.</p>
             {(!rules.Founder ? Html.Of($"""<p class="small">Only the founder can change this.</p>""") : Html.Of($"""
                 {controls.Form("target", "Set the target", "weightswarm network set --copies N",
-                    DashboardActionControls.Field(
-                        "copies", "Copies of each model", form.Has("copies") ? form["copies"] : $"{rules.Copies}"))}
-                <p class="small">With a lower target, nodes may delete the surplus copies.</p>
+                    _copies.Render(form, $"{rules.Copies}"))}
                 {(rules.Approval
                     ? controls.Button("approval", "Stop requiring approval", "weightswarm network set --approval off")
                     : controls.Form("approval", "Require approval of nodes", "weightswarm network set --approval on",

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Networks;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -86,9 +87,7 @@ internal static class CuratorCommand
     private static async Task<ExitCode> RemoveAsync(RemoveCuratorRequest request, CliSession session)
     {
         var reply = await session.CallAsync(daemon => daemon.Client.RemoveCuratorAsync(request, daemon.Unary()));
-        session.PrintMessage(
-            $"{Plural.Format(reply.TakenOver, "model")} now curated by the founder, {reply.Dropped} dropped from the " +
-            "catalogue; no copies were deleted");
+        session.PrintMessage(NetworkChangeMessages.DescribeCuratorRemoval(reply));
         return Print(session, reply);
     }
 

@@ -81,6 +81,7 @@ internal static class MemberCommands
         text.Notes(reply.Notes);
 
         string FormatSeen(MemberInfo member) =>
-            peers.TryGetValue(member.NodeId, out var peer) ? PeersCommand.FormatLiveness(peer) : "";
+            peers.TryGetValue(member.NodeId, out var peer) ? PeersCommand.FormatLiveness(peer)
+            : member.Left ? "has left" : "";
     }
 }

@@ -67,11 +67,26 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// Decides whether a member's replicas count, and from which monotonic time it is trusted; null if it need not
     /// wait. A block overrides an approval, and an approval overrides probation and the limit per subnet.
     /// </summary>
-    public (MemberStanding Standing, long? ProbationEndMs) GetStanding(NodeId node)
+    public (MemberStanding Standing, long? ProbationEndMs) GetStanding(NodeId node) => GetStanding(node, Roster);
+
+    /// <summary>Returns a view in which the members have the standing that another roster would give them.</summary>
+    public SwarmView WithRoster(SwarmView view, MemberRoster roster)
     {
-        var listed = Roster.GetStanding(node);
-        if (Roster.IsBlocked(node)) return (listed, long.MaxValue);
-        var probationEndMs = Roster.IsApproved(node) ? null : Admission.GetProbationEndMs(node);
+        var nodes = view.Nodes.ToBuilder();
+        foreach (var (id, node) in view.Nodes)
+        {
+            var (standing, probationEndMs) = GetStanding(id, roster);
+            nodes[id] = node with { Standing = standing, ProbationEndMs = probationEndMs };
+        }
+        var joinedMs = roster.IsApproved(self) ? null : Admission.JoinedMs;
+        return view with { Nodes = nodes.ToImmutable(), JoinedMs = joinedMs };
+    }
+
+    private (MemberStanding Standing, long? ProbationEndMs) GetStanding(NodeId node, MemberRoster roster)
+    {
+        var listed = roster.GetStanding(node);
+        if (roster.IsBlocked(node)) return (listed, long.MaxValue);
+        var probationEndMs = roster.IsApproved(node) ? null : Admission.GetProbationEndMs(node);
         if (!Admission.IsAdmitted(node)) return (MemberStanding.OverLimit, probationEndMs);
         var isUnconfirmed = listed == MemberStanding.Counted && CountsSubnets && node != self
             && Locations.GetValueOrDefault(node) is not { Evidence: > LocationEvidence.None };

@@ -30,7 +30,7 @@ public sealed class CuratorPermissionService(SigningKeySelector keys, RuleSigner
         if (key.IsEmpty)
             throw new CommandException(
                 ErrorCode.NoSuchNode,
-                $"{swarm.Current!.Describe(id)} has been offline for too long: repeat the command when it is back");
+                $"{swarm.Current!.Describe(id)} has left or is offline: try again when it is back");
         var others = charter.Curators.Where(c => c.Key != id).ToList();
         if (others.Count >= RecordBodyCodec.MaxCurators)
             throw new CommandException(
@@ -56,12 +56,19 @@ public sealed class CuratorPermissionService(SigningKeySelector keys, RuleSigner
     public async Task<CuratorTakeoverResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
+        var change = CreateRemoval(Find(node), clock.Now.UnixMs);
+        change.SinceMs = sinceMs;
+        return await rules.ChangeAsync(founder, [new() { Curator = change }], cancellation);
+    }
+
+    /// <summary>Returns the curator with a name or id.</summary>
+    /// <exception cref="CommandException">The node is not a curator.</exception>
+    public Curator Find(string node)
+    {
         var curators = (swarm.Charter ?? throw SwarmHandle.NoNetwork()).Curators;
         var key = NodeIdPrefixResolver.Find(
             node, curators.Select(c => c.Key), swarm.Current!.Nodes, "curator", "network curator list");
-        var change = CreateRemoval(curators.First(c => c.Key == key), clock.Now.UnixMs);
-        change.SinceMs = sinceMs;
-        return await rules.ChangeAsync(founder, [new() { Curator = change }], cancellation);
+        return curators.First(c => c.Key == key);
     }
 
     /// <summary>Removes a curator whose term has ended, unless it is renewed, and takes over its entries.</summary>

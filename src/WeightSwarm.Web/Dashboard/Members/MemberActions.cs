@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Networks;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 using WeightSwarm.Web.Http;
@@ -8,14 +9,18 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Dashboard.Members;
 
 /// <summary>The buttons that approve, block and separate nodes, and their handlers.</summary>
-internal sealed class MemberActions(MemberHandler members) : IHttpRouteProvider
+internal sealed class MemberActions(MemberHandler members, SwarmHandle swarm) : IHttpRouteProvider
 {
+    private const string RevokeLabel = "Revoke approval", BlockLabel = "Block", BlockHereLabel = "Block on this node";
+
+    private delegate Task<MembersReply> MemberChange(ChangeMembersRequest request, CancellationToken cancellation);
+
     public void Map(WebApplication app)
     {
-        Map(app, "approve-node", members.ApproveAsync);
-        Map(app, "block-node", members.BlockAsync);
-        Map(app, "block-node-here", members.BlockHereAsync);
-        Map(app, "separate-node", members.SeparateAsync);
+        app.MapAction("approve-node", ApproveAsync);
+        MapBlock(app, "block-node", BlockLabel, members.BlockAsync);
+        MapBlock(app, "block-node-here", BlockHereLabel, members.BlockHereAsync);
+        app.MapAction("separate-node", (form, stop) => ChangeAsync(form, members.SeparateAsync, stop));
         MapReview(app, "review-approval", "approve-node", "Approve", Html.Of($"""
             <p>Copies on an approved node count towards the target, so other nodes may give up theirs.</p>
             <p>Anyone can choose any name, so confirm the node's id with its owner first.</p>
@@ -37,13 +42,15 @@ internal sealed class MemberActions(MemberHandler members) : IHttpRouteProvider
             case ReportedStanding.Blocked when network.Founder: return Button("block-node", "Unblock", undo: true);
             case ReportedStanding.Blocked: return Html.None;
         }
+        var approval = !network.Curator ? Html.None
+            : !member.Approved ? Button("approve-node", "Approve")
+            : member.Revocable ? Button("approve-node", RevokeLabel, undo: true) : Html.None;
         return Html.Of($"""
-            <details><summary>{(network.Curator ? "Approve or block" : "Block")}</summary>
+            <details><summary>{(approval.IsEmpty ? "Block" : "Approve or block")}</summary>
             <p class="small">Anyone can choose any name, so confirm the node's id with its owner. A blocked node's
             copies do not count.</p>
-            {(!network.Curator ? Html.None
-                : Button("approve-node", member.Approved ? "Revoke approval" : "Approve", undo: member.Approved))}
-            {(network.Founder ? Button("block-node", "Block") : Button("block-node-here", "Block on this node"))}
+            {approval}
+            {(network.Founder ? Button("block-node", BlockLabel) : Button("block-node-here", BlockHereLabel))}
             </details>
             """);
 
@@ -55,22 +62,39 @@ internal sealed class MemberActions(MemberHandler members) : IHttpRouteProvider
     }
 
     private void MapReview(WebApplication app, string name, string action, string verb, Html effects) =>
-        app.MapAction(name, async (form, cancellation) =>
+        app.MapAction(name, (form, _) =>
         {
             var ids = ConfirmationPage.RequireSubjects(form);
-            var names = (await members.ListAsync(cancellation)).Members
-                .ToDictionary(member => member.NodeId, member => member.NodeName);
-            var nodes = string.Join(", ", ids.Select(id => NodeName.Format(names.GetValueOrDefault(id, ""), id)));
-            return DashboardActionResult.Show(ConfirmationPage.Render(
-                $"{verb} {nodes}?", effects, action, verb, ConfirmationPage.RenderSubjects(ids, "node")));
+            return Task.FromResult(DashboardActionResult.Show(ConfirmationPage.Render(
+                $"{verb} {Describe(ids)}?", effects, action, verb, ConfirmationPage.RenderSubjects(ids, "node"))));
         });
 
-    private static void Map(
-        WebApplication app, string name, Func<ChangeMembersRequest, CancellationToken, Task<MembersReply>> change) =>
-        app.MapAction(name, async (form, cancellation) =>
+    private async Task<DashboardActionResult> ApproveAsync(FormValues form, CancellationToken cancellation)
+    {
+        var request = ToRequest(form);
+        var question = !request.Undo ? null : CopyLossPage.Ask(
+            await members.PreviewRevocationAsync(request, cancellation), form,
+            $"Revoke the approval of {Describe(request.Nodes)}?", "approve-node", RevokeLabel);
+        return question ?? await ChangeAsync(form, members.ApproveAsync, cancellation);
+    }
+
+    private void MapBlock(WebApplication app, string action, string label, MemberChange block) =>
+        app.MapAction(action, async (form, cancellation) =>
         {
-            var nodes = ConfirmationPage.RequireSubjects(form, "node");
-            var reply = await change(new() { Nodes = { nodes }, Undo = form.Has("undo") }, cancellation);
-            return DashboardActionResult.FromNotes(form, "Done", reply.Notes, "/members");
+            var request = ToRequest(form);
+            var question = request.Undo ? null : CopyLossPage.Ask(
+                await members.PreviewBlockAsync(request, cancellation), form, $"Block {Describe(request.Nodes)}?",
+                action, label);
+            return question ?? await ChangeAsync(form, block, cancellation);
         });
+
+    private static async Task<DashboardActionResult> ChangeAsync(
+        FormValues form, MemberChange change, CancellationToken cancellation) => DashboardActionResult.FromNotes(
+        form, "Done", (await change(ToRequest(form), cancellation)).Notes, MembersPage.Path);
+
+    private static ChangeMembersRequest ToRequest(FormValues form) =>
+        new() { Nodes = { ConfirmationPage.RequireSubjects(form, "node") }, Undo = form.Has("undo") };
+
+    private string Describe(IEnumerable<string> ids) => string.Join(", ", ids.Select(
+        id => NodeName.Format(NodeId.TryParse(id, out var node) ? swarm.Current?.GetName(node) ?? "" : "", id)));
 }

@@ -11,32 +11,46 @@ using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard.Members;
 
-/// <summary>Serves /members, which combines <c>peers</c> and <c>network members</c>.</summary>
+/// <summary>Serves /members, which combines <c>peers</c>, <c>network members</c> and the curators.</summary>
 internal sealed class MembersPage(
-    MemberHandler members, SwarmStatusHandler peers, NetworkCommandHandler network, SwarmHandle swarm, Clock clock)
-    : IHttpRouteProvider
+    MemberHandler members, SwarmStatusHandler peers, NetworkCommandHandler network, CuratorCommandHandler curators,
+    SwarmHandle swarm, Clock clock) : IHttpRouteProvider
 {
+    public const string Path = "/members";
+
     private const int MaxShown = 200;
 
-    public void Map(WebApplication app) => app.MapPage("/members", async (context, controls) => Render(
-        await members.ListAsync(context.RequestAborted), await peers.PeersAsync(context.RequestAborted),
-        await network.GetInfoAsync(context.RequestAborted) ?? new(),
-        MemberTransfer.List(await swarm.GetSnapshotAsync(context.RequestAborted), clock.Now), controls));
+    public void Map(WebApplication app) =>
+        app.MapPage(Path, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
+
+    public async Task<DashboardPage> ReadAsync(
+        DashboardActionControls controls, FormValues typed, CancellationToken cancellation) => Render(
+        await members.ListAsync(cancellation), await peers.PeersAsync(cancellation),
+        await curators.ListCuratorsAsync(cancellation), await network.GetInfoAsync(cancellation) ?? new(),
+        MemberTransfer.List(await swarm.GetSnapshotAsync(cancellation), clock.Now), controls, typed);
 
     internal static DashboardPage Render(
-        MembersReply all, PeersReply others, NetworkInfo network, ILookup<string, MemberTransfer> transfers,
-        DashboardActionControls controls)
+        MembersReply all, PeersReply others, CuratorsReply curators, NetworkInfo network,
+        ILookup<string, MemberTransfer> transfers, DashboardActionControls controls, FormValues typed)
     {
         var byId = others.Peers.ToDictionary(peer => peer.NodeId);
         // Identities are free, so those that do not count must not crowd out the others.
         var shown = all.Members.OrderBy(
             one => (!one.Self, !one.Approved, one.GetStanding() != ReportedStanding.Counted))
             .ThenBy(one => NodeName.Format(one.NodeName, one.NodeId), StringComparer.OrdinalIgnoreCase).Take(MaxShown);
+        Html RenderRow(MemberInfo member)
+        {
+            var curator = curators.Curators.FirstOrDefault(one => !one.Founder && one.NodeId == member.NodeId);
+            var actions = controls.IsOwner && !member.Self ? RenderActions(member, curator, network, typed) : Html.None;
+            return Render(
+                member, byId.GetValueOrDefault(member.NodeId), curator, [.. transfers[member.NodeId]], actions,
+                controls.IsOwner);
+        }
+
         return new DashboardPage("Nodes", Html.Of($"""
             <h1 class="title">Nodes</h1>
             <section class="models" aria-label="Nodes">
-            <ul>{Html.Each(shown, member => Render(
-                member, byId.GetValueOrDefault(member.NodeId), network, [.. transfers[member.NodeId]], controls))}</ul>
+            <ul>{Html.Each(shown, RenderRow)}</ul>
             {(all.Members.Count <= MaxShown ? Html.None : ShellCommandMarkup.Notes(
                 [$"{all.Members.Count - MaxShown} more are listed by `weightswarm network members`."]))}
             {controls.Button("invite", "Invite someone", "weightswarm invite")}
@@ -44,25 +58,38 @@ internal sealed class MembersPage(
             """));
     }
 
-    private static Html Render(
-        MemberInfo member, PeerInfo? peer, NetworkInfo network, List<MemberTransfer> transfers,
-        DashboardActionControls controls)
+    private static Html RenderActions(MemberInfo member, CuratorInfo? curator, NetworkInfo network, FormValues typed)
     {
-        var state = member.Self ? "this node" : peer?.Liveness ?? "not in the network";
+        var actions = MemberActions.Render(member, network);
+        if (!network.Founder) return actions;
+        var isBlocked = member.GetStanding() is ReportedStanding.Blocked or ReportedStanding.BlockedHere;
+        if (curator is not null)
+            return Html.Of($"{(isBlocked ? actions : Html.None)}{CuratorActions.RenderRemoval(curator)}");
+        // Only a member's record has the key that an appointment needs.
+        return isBlocked || member.Founder || member.GetStanding() == ReportedStanding.Absent ? actions
+            : Html.Of($"{actions}{CuratorActions.RenderAppointment(member, typed)}");
+    }
+
+    private static Html Render(
+        MemberInfo member, PeerInfo? peer, CuratorInfo? curator, List<MemberTransfer> transfers, Html actions,
+        bool showsAddress)
+    {
+        var state = member.Self ? "this node" : peer?.Liveness ?? (member.Left ? "has left" : "not in the network");
         string[] facts = peer is null ? [] :
         [
             $"{ByteSize.Format(peer.DonatedBytes)} donated, {ByteSize.Format(peer.FreeBytes)} free",
-            peer.Site, peer.Country, member.Approved ? "approved" : "",
-            controls.IsOwner ? peer.Address : "", peer.Relayed ? "through another node" : "", peer.Version,
+            peer.Site, peer.Country, member.Founder ? "founder" : member.Approved ? "approved" : "",
+            showsAddress ? peer.Address : "", peer.Relayed ? "through another node" : "", peer.Version,
         ];
         return Html.Of($"""
             <li class="entry" data-key="{member.NodeId}">
             <div><b><bdi>{NodeName.Format(member.NodeName, member.NodeId)}</bdi></b>
             <p class="small">{string.Join(" · ", facts.Where(fact => fact.Length > 0))}</p>
+            {(curator is null ? Html.None : Html.Of($"<p>{CuratorActions.Describe(curator)}</p>"))}
             {(member.GetStanding() is ReportedStanding.Counted or ReportedStanding.Absent ? Html.None
                 : ShellCommandMarkup.Notes([$"Its copies do not count: {DescribeStanding(member.Standing)}."]))}
             {MemberTransfer.Render(transfers)}
-            {(controls.IsOwner && !member.Self ? MemberActions.Render(member, network) : Html.None)}</div>
+            {actions}</div>
             <p class="presence {(member.Self ? "online" : peer?.Liveness)}">{state}{(peer is { AbsentS: > 0 }
                 ? $", last seen {DurationFormatter.Format(TimeSpan.FromSeconds(peer.AbsentS))} ago" : "")}</p></li>
             """);

@@ -1,5 +1,6 @@
 using WeightSwarm.Tests.Cli;
 using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
 using WeightSwarm.Web.Dashboard.Members;
 
 namespace WeightSwarm.Tests.Web.Dashboard.Members;
@@ -17,9 +18,9 @@ public class MembersPageTests
         (peer.Site, peer.Address) = ("<i>attic", "192.0.2.7:1");
 
         var transfers = new[] { new MemberTransfer("org/<b>", 1_000_000, 4_000_000) }.ToLookup(_ => member.NodeId);
-        var page = MembersPage
-            .Render(new() { Members = { member } }, new() { Peers = { peer } }, new(), transfers, new(isOwner))
-            .Main.ToString();
+        var page = MembersPage.Render(
+            new() { Members = { member } }, new() { Peers = { peer } }, new(), new(), transfers, new(isOwner),
+            FormValues.None).Main.ToString();
 
         Assert.Matches($"(?s)nas.*attic.*do not count: {reason}.*away, last seen 2", page);
         Assert.Matches("(?s)Copying <bdi>org/&lt;b&gt;.*1.* MB of 4", page);
