@@ -71,7 +71,8 @@ public sealed class ModelHealthHandler(
     {
         var entries = name.RequireEntries();
         var model = await lookup.DescribeAsync(entries[0].FirstCommit, cancellation);
-        if (model.GetState() != ModelState.Active) throw CreateError(model.Name, model.State);
+        if (model.GetState() != ModelState.Active)
+            throw CreateError(model.Name, UncataloguedModelMessages.FormatState(model));
         var view = await swarm.GetViewAsync(cancellation);
         if (name.NamedCommits.FirstOrDefault(commit => !ModelLookup.IsCatalogued(commit, view)) is { } local)
             throw CreateError(local.ShortName, ModelState.Local.ToName());

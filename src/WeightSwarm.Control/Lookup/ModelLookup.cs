@@ -33,7 +33,17 @@ public sealed class ModelLookup(
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var models = FindById(snapshot, text) is { } identified ? [identified] : RequireModels(snapshot);
-        return await RequireAsync(text, snapshot, [.. models.Select(model => model.Entry)], cancellation);
+        try
+        {
+            return await RequireAsync(text, snapshot, [.. models.Select(model => model.Entry)], cancellation);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NoSuchModel)
+        {
+            var local = ModelReferenceResolver.Resolve(text, new(ListUnlisted(snapshot, store).ListCommits())).Matches;
+            if ((await MapAsync(local, cancellation)).Find(UncataloguedModelMessages.IsRefused) is not { } refused)
+                throw;
+            throw new CommandException(e, UncataloguedModelMessages.FormatRefusal(refused));
+        }
     }
 
     /// <summary>Like <see cref="FindAsync"/>, but returns the entries that the name covers.</summary>
@@ -100,8 +110,26 @@ public sealed class ModelLookup(
     }
 
     /// <summary>Describes models as the network knows them: one outside the catalogue has no slices.</summary>
-    internal Task<List<V1.ModelInfo>> MapAsync(IReadOnlyList<ModelCommit> commits, CancellationToken cancellation) =>
-        swarm.QueryAsync(core => ModelReplyMapper.Map(core, commits), cancellation);
+    internal async Task<List<V1.ModelInfo>> MapAsync(IReadOnlyList<ModelCommit> commits, CancellationToken cancellation)
+    {
+        var models = await swarm.QueryAsync(core => ModelReplyMapper.Map(core, commits), cancellation);
+        var unlisted = models.FindAll(model => model.GetState() is ModelState.Proposed or ModelState.Local);
+        if (unlisted.Count == 0) return models;
+        var refusals = await ListRefusalsAsync(cancellation);
+        foreach (var model in unlisted) model.Refusal = refusals[model.InfoHashV2].FirstOrDefault("");
+        return models;
+    }
+
+    // The offer queue learns of a refusal later than the core, and keeps it after the records have expired.
+    private async Task<ILookup<string, string>> ListRefusalsAsync(CancellationToken cancellation)
+    {
+        var proposals = await swarm.QueryAsync(
+            core => core?.Proposals.Where(one => one.Proposer == core.Self).ToList() ?? [], cancellation);
+        return proposals.Select(one => (one.Entry, one.RejectionReason))
+            .Concat(store.Offers.List().Select(one => (one.Entry, one.RejectionReason)))
+            .Where(one => one.RejectionReason is not null)
+            .ToLookup(one => $"{one.Entry.ModelId}", one => PlainText.Sanitise(one.RejectionReason!));
+    }
 
     /// <summary>
     /// Finds the model that <c>withdraw</c> names. If no catalogued model matches, also searches those that only a

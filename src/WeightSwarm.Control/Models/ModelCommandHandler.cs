@@ -43,7 +43,8 @@ public sealed class ModelCommandHandler(
             AddNetworkState(reply, report, catalogued, commit, named);
         var (content, problem) = await files.GetMetadataAsync(commit, cancellation);
         reply.Commits.AddRange(MapCommits(commit.Entry, report?.View, reply.Model.AddedMs));
-        var isProposed = request.Proposal || reply.Model.GetState() == ModelState.Proposed;
+        var isOpen = reply.Model.GetState() == ModelState.Proposed && reply.Model.Refusal.Length == 0;
+        var isProposed = request.Proposal || isOpen;
         reply.Findable = await findability.DescribeAsync(commit, isProposed, isSeeded: false, cancellation);
         reply.Read = scrubs.Map(commit.ModelId);
         reply.ProofKept = commit.ProofHash is not null;

@@ -104,7 +104,7 @@ internal static class LsCommand
         foreach (var model in reply.Models)
         {
             var state = model.Arriving is { } arrival ? ModelStatusText.FormatArrival(arrival)
-                : risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? model.State;
+                : risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? UncataloguedModelMessages.FormatState(model);
             table.Add(
                 model.GetLabel(), DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
                 FormatLocalShare(text, model), MissingFilesFormatter.AppendLabel(state, model.Missing));

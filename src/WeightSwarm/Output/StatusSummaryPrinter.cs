@@ -12,6 +12,7 @@ internal static class StatusSummaryPrinter
     private const int MaxFetches = 3, MaxFollowRules = 5, MaxDependencyNotes = 3;
 
     // Lower rates are just gossip traffic.
+    private const int MaxRefusals = 5;
     private const ulong MinBytesPerSecond = 10_000;
 
     public static void Write(TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics)
@@ -24,6 +25,8 @@ internal static class StatusSummaryPrinter
             text.Hanging("", LocalHoldingFormatter.Summarise(reply, showsSize: true));
         if (check is not null) text.Hanging("", $"{check}.");
         if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
+        foreach (var model in reply.Unlisted.Where(UncataloguedModelMessages.IsRefused).Take(MaxRefusals))
+            text.Hanging("", $"{UncataloguedModelMessages.FormatRefusal(model)}.");
         text.Line();
         text.Field("Your disk", FormatDisk(reply));
         text.Field("Now", FormatActivity(reply, diagnostics));

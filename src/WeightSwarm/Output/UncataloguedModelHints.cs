@@ -14,8 +14,9 @@ internal static class UncataloguedModelHints
     /// <summary>Explains the state of each uncatalogued model in a list, if there are any.</summary>
     public static void WriteHint(TextOutput text, IReadOnlyCollection<ModelInfo> models)
     {
-        var states = models.Select(UncataloguedModelMessages.Explain).Where(state => state.Length > 0).Distinct()
-            .ToList();
+        var states = models.Select(model => UncataloguedModelMessages.IsRefused(model)
+                ? UncataloguedModelMessages.FormatRefusal(model) : UncataloguedModelMessages.Explain(model))
+            .Where(state => state.Length > 0).Distinct().ToList();
         if (states.Count == 0) return;
         text.Line();
         foreach (var state in states) text.Line(state);
