@@ -113,7 +113,7 @@ public sealed class FollowHandler(
                 $"there were enough donated space; the largest needs {ByteSize.Format(large.Max())}");
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
-            .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));
+            .Select(pattern => $"the exclusion '{pattern}' matches no repository; it does not apply to files"));
         if (history.IsEnabled) reply.Notes.Add(HistoryRequests.Note);
         return reply;
     }

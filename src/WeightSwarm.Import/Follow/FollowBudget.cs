@@ -109,7 +109,7 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
             var (reserved, curatorReserved) = isPublication ? (0, 0) : (ReservedBytes, context.CuratorReservedBytes);
             if (_rule.BudgetBytes > 0 && repository.NewBytes > left - reserved)
                 yield return Skip(
-                    repository, FollowCode.Budget, $"--budget {ByteSize.Format(_rule.BudgetBytes)}",
+                    repository, FollowCode.Budget, $"the budget of {ByteSize.Format(_rule.BudgetBytes)}",
                     fitsInReserve: repository.NewBytes <= left);
             // Other nodes check a curator's budget, and know only the size of each entry.
             else if (repository.Bytes > curatorLeft - curatorReserved)

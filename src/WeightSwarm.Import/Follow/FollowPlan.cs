@@ -342,7 +342,7 @@ public sealed class FollowPlan
         if (repository.Listed.Reference is { } written)
             names = names.Add(ModelReference.Parse(written).Name).AddRange(FindListed(repository)?.FormerNames ?? []);
         var excluded = _rule.Exclude.FirstOrDefault(pattern => names.Exists(one => FollowRule.Matches(pattern, one)));
-        return excluded is null ? null : new(FollowCode.Excluded, $"matches --exclude {excluded}");
+        return excluded is null ? null : new(FollowCode.Excluded, $"matches the exclusion {excluded}");
     }
 
     private FollowVerdict? CheckLicence(FollowedRepository repository)
@@ -356,7 +356,7 @@ public sealed class FollowPlan
         if (mayInherit || repository.Head?.InheritsLicence == true) return null;
         if (repository.Verdict?.Code == FollowCode.Licence) return repository.Verdict;
         return new(FollowCode.Licence, licence.Length == 0
-            ? "no recognised licence" : $"the licence {licence} is not accepted; see --licence");
+            ? "no recognised licence" : $"the rule does not accept the licence {licence}");
     }
 
     private FollowVerdict? FindFilter(FollowedRepository repository)
@@ -365,7 +365,7 @@ public sealed class FollowPlan
         if (listed.Likes < _rule.MinLikes && repository.Need is null)
             return new(FollowCode.Likes, $"fewer than {Plural.Format(_rule.MinLikes, "like")}");
         if (_rule.MaxModelBytes > 0 && repository.Bytes > _rule.MaxModelBytes)
-            return new(FollowCode.Size, $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");
+            return new(FollowCode.Size, $"over the rule's size limit of {ByteSize.Format(_rule.MaxModelBytes)}");
         if (_context.Declines.IsEmpty) return null;
         var attributes = _site?.Models.GetValueOrDefault(listed.Commit) is { } model
             ? new ModelFilterAttributes(model.Entry)

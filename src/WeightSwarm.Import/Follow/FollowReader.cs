@@ -17,7 +17,7 @@ public sealed partial class FollowReader(
             () => rule.IsMirror ? site.ListAsync(follower, cancellation) : hub.ListAsync(follower, cancellation));
         if (error?.ExitCode == ExitCode.NotFound && !rule.IsMirror)
             error = new CommandException(
-                ErrorCode.NoSuchSource, $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
+                ErrorCode.NoSuchSource, $"{rule.Hub} does not list {rule.Source}: check the name and the server");
         (follower.Failures, follower.Error) = error is null ? (0, "")
             : (follower.Failures + 1,
                 error.Code == ErrorCode.SiteChanged ? error.Message : PlainText.Sanitise(error.Message));

@@ -78,12 +78,12 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
         BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
         MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
         MinLikes = !options.HasMinLikes ? MinLikes : !IsMirror || options.MinLikes == 0 ? options.MinLikes
-            : throw new CommandException(ErrorCode.BadNumber, $"{Source} lists no likes: leave out --min-likes"),
-        Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
+            : throw new CommandException(ErrorCode.BadNumber, $"{Source} lists no likes, so set no minimum of likes"),
+        Copies = options.DefaultCopies ? 0 : options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
             : throw new CommandException(
-                ErrorCode.BadCopies, $"--copies takes a number from 1 to 64, not {options.Copies}"),
+                ErrorCode.BadCopies, $"the number of copies must be from 1 to 64, not {options.Copies}"),
         Licences = SplitList(options.Licences) is [_, ..] licences ? [.. licences.Select(ParseLicence)] : Licences,
-        Exclude = [.. Exclude.Union(SplitList(options.Exclude).Select(ParseExclusion))],
+        Exclude = [.. Exclude.Except(options.StopExcluding).Union(SplitList(options.Exclude).Select(ParseExclusion))],
     };
 
     /// <summary>Returns the rule for the same pattern in another organisation. Not for a collection.</summary>
@@ -117,7 +117,7 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
             && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*' or '?'))
         ? pattern : throw new CommandException(
             ErrorCode.BadPattern,
-            $"--exclude '{pattern}' cannot match a repository's name: use a pattern such as '*-GGUF', with * and ?");
+            $"the exclusion '{pattern}' cannot match a repository's name: use * and ?, as in '*-GGUF'");
 }
 
 /// <summary>A site's key fingerprint, or null before first use, and its last catalogue's Unix milliseconds.</summary>

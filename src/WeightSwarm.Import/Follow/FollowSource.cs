@@ -19,6 +19,18 @@ public static partial class FollowSource
     }
 
     /// <summary>
+    /// Returns the source that a pattern, or a link to a lab or collection on Hugging Face or the hub, names; null for
+    /// any other text. A link to a lab looks like one to an early model without an organisation.
+    /// </summary>
+    public static string? FindGroup(string text, string hub)
+    {
+        var (source, server) = Split(text, hub);
+        if (server.Length > 0 && !IsHub(text, server, hub)) return null;
+        var isLab = server.Length > 0 && !source.Contains('/') && SourceRegex().IsMatch(source);
+        return isLab || IsGroup(text, hub) ? source : null;
+    }
+
+    /// <summary>
     /// Returns ORG, ORG/GLOB or collections/OWNER/SLUG, and the server's URL with a slash if the text has one.
     /// </summary>
     /// <exception cref="CommandException">The text is none of these.</exception>
@@ -41,12 +53,14 @@ public static partial class FollowSource
     {
         if (!SiteAddress.IsUrl(text) || IsGroup(text, hub)) return (null, false);
         var (source, server) = Split(text, hub);
-        var isHuggingFace = ServerRegex().IsMatch(text.Split("://", 2)[^1].Split('@')[^1] + "/");
-        if (isHuggingFace || server == hub.TrimEnd('/') + "/")
+        if (IsHub(text, server, hub))
             return (text.Contains("#key=", StringComparison.Ordinal) ? SiteAddress.Parse(text) : null, false);
         var site = SiteAddress.Parse(text);
         return (site, site.Key is null && SourceRegex().IsMatch(source));
     }
+
+    private static bool IsHub(string text, string server, string hub) => server == hub.TrimEnd('/') + "/"
+        || ServerRegex().IsMatch(text.Split("://", 2)[^1].Split('@')[^1] + "/");
 
     private static (string Source, string Server) Split(string text, string hub)
     {

@@ -4,6 +4,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Traffic;
 using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Downloads.Jobs;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Listing;
@@ -50,8 +51,20 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         { RefreshSeconds = 2 };
     }
 
-    public async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
-        DashboardActionResult.Show(AddModelPreviewPage.Render(await lookup.LookUpAsync(form, cancellation), form));
+    public async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation)
+    {
+        var group = FollowSource.FindGroup(form["model"], lookup.Hub.AbsoluteUri);
+        try
+        {
+            var selection = await lookup.LookUpAsync(form, cancellation);
+            return DashboardActionResult.Show(AddModelPreviewPage.Render(selection, form));
+        }
+        // Only the hub can tell a lab from a model without an organisation.
+        catch (CommandException) when (group is not null)
+        {
+            return DashboardActionResult.Redirect(FollowPage.GetPath(group));
+        }
+    }
 
     /// <summary>Starts the download, unless the model differs from the one that the owner was shown.</summary>
     private async Task<DashboardActionResult> AddAsync(FormValues form, CancellationToken cancellation)

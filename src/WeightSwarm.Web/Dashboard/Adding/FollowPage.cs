@@ -11,7 +11,7 @@ using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard.Adding;
 
-/// <summary>Serves /follow, which lists the follow rules, and previews, adds and removes them.</summary>
+/// <summary>Serves /follow, which lists the follow rules, and previews, adds, edits and removes them.</summary>
 internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, SwarmHandle swarm, TimeProvider time)
     : IHttpRouteProvider
 {
@@ -21,23 +21,16 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
     // Reverse proxies time out after one minute.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(50);
 
-    private static readonly (string Name, string Label, string Example)[] _options =
-    [
-        ("budget", "Budget for all its models", "5TB"), ("max-size", "Largest model", "250GB"),
-        ("min-likes", "Minimum likes", "10"), ("copies", "Copies of each model", "3"),
-        ("licence", "Accepted licences, separated by commas", "default, llama*"),
-        ("exclude", "Names to exclude, separated by commas", "*-GGUF, *-AWQ"),
-    ];
-
     public void Map(WebApplication app)
     {
-        Task<DashboardPage> ShowForm(FormValues form, CancellationToken stop) =>
-            ReadAsync(DashboardActionControls.Owner, form, "", stop);
-
-        app.MapPage(Path, (context, controls) =>
-            ReadAsync(controls, FormValues.None, $"{context.Request.Query["rule"]}", context.RequestAborted));
-        app.MapAction("follow", (form, stop) => FollowAsync(form, isSaved: false, stop), ShowForm);
-        app.MapAction("change-rule", ChangeAsync);
+        var owner = DashboardActionControls.Owner;
+        app.MapPage(Path, (context, controls) => ReadAsync(
+            controls, new() { Selected = $"{context.Request.Query["rule"]}", Lab = $"{context.Request.Query["lab"]}" },
+            context.RequestAborted));
+        app.MapAction(
+            "follow", (form, stop) => FollowAsync(form, isSaved: false, stop),
+            (form, stop) => ReadAsync(owner, new() { Added = form }, stop));
+        app.MapAction("change-rule", ChangeAsync, (form, stop) => ReadAsync(owner, new() { Edited = form }, stop));
         app.MapAction("check-rules", CheckAsync);
         app.MapAction("unfollow", async (form, stop) =>
         {
@@ -45,6 +38,9 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
             return DashboardActionResult.Redirect(Path);
         });
     }
+
+    /// <summary>Returns the path of this page with a source filled in.</summary>
+    public static string GetPath(string source) => $"{Path}?lab={Uri.EscapeDataString(source)}#follow";
 
     /// <summary>Renders the first few rules and a link to this page, for the overview.</summary>
     public static Html RenderSummary(StatusReply node, DateTimeOffset now) =>
@@ -72,41 +68,56 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
     }
 
     private async Task<DashboardPage> ReadAsync(
-        DashboardActionControls controls, FormValues form, string selected, CancellationToken cancellation)
+        DashboardActionControls controls, PageState state, CancellationToken cancellation)
     {
         var reply = await handler.ListAsync(new FollowRulesRequest(), cancellation);
         return new DashboardPage("Follow a lab", Html.Of($"""
             <h1 class="title">Follow a lab</h1>
             <div class="stack">
-            {Html.Each(reply.Rules, rule => RenderRule(rule, rule.Source == selected, controls))}
+            {Html.Each(reply.Rules, rule => RenderRule(rule, state, controls))}
             <section class="card" aria-labelledby="follow"><h2 id="follow">Add a rule</h2>
+            {(state.Lab.Length == 0 ? Html.None
+                : Html.Of($"<p><b>That is not a single model. You can follow it to add all its models.</b></p>"))}
             <p>A rule preserves a lab's past and future releases, or mirrors another network's published site.
             You see the models and their size before anything is downloaded.</p>
             {controls.Form("follow", "Preview", "weightswarm follow ORG", Html.Of($"""
                 {DashboardActionControls.Field(
-                    "source", "Organisation, pattern, collection or site", form["source"], "ORG")}
-                {Html.Each(_options, one => DashboardActionControls.OptionalField(
-                    one.Name, $"{one.Label} (optional)", form[one.Name], one.Example))}
+                    "source", "Organisation, pattern, collection or site",
+                    state.Added.Has("source") ? state.Added["source"] : state.Lab, "ORG")}
+                {FollowRuleForm.Render(new(), state.Added)}
                 """))}
             </section>
             </div>
             """));
     }
 
-    private Html RenderRule(FollowRuleInfo rule, bool isSelected, DashboardActionControls controls) => Html.Of($"""
+    private Html RenderRule(FollowRuleInfo rule, PageState state, DashboardActionControls controls) => Html.Of($"""
         <section class="card" data-key="{rule.Source}" id="rule-{rule.Source}"><h2>{rule.Source}</h2>
         <p>{ShellCommandMarkup.Plain(FollowFormatter.FormatProgress(rule, time.GetUtcNow()))}</p>
         <p class="small">{SentenceFormatter.Capitalise(FollowFormatter.FormatOptions(rule))}</p>
         {RenderNotes(rule.Problem.Length > 0 ? [rule.Problem] : [])}
-        {(isSelected ? RenderModels(rule) : Html.Of($"""
+        {(rule.Source == state.Selected ? RenderModels(rule) : Html.Of($"""
             <p><a href="{$"{Path}?rule={Uri.EscapeDataString(rule.Source)}#rule-{rule.Source}"}">Show its models</a></p>
             """))}
+        {(controls.IsOwner && !rule.Once ? RenderEditor(rule, state.Edited) : Html.None)}
         <details><summary>Unfollow</summary><p>This cancels its downloads. Its models stay in the catalogue.</p>
         {controls.Form(
             "unfollow", "Stop following", $"weightswarm unfollow {ShellQuoting.Quote(rule.Source)}",
             DashboardActionControls.Hidden("source", rule.Source))}</details>
         </section>
         """);
+
+    private static Html RenderEditor(FollowRuleInfo rule, FormValues rejected)
+    {
+        var typed = rejected["source"] == rule.Source ? rejected : FormValues.None;
+        return Html.Of($"""
+            <details data-key="edit"{(typed.Has("source") ? Html.Of($" open") : Html.None)}><summary>Edit</summary>
+            {DashboardActionControls.Owner.Form("change-rule", "Preview the change", command: "", Html.Of($"""
+                {DashboardActionControls.Hidden("source", rule.Source)}
+                {FollowRuleForm.Render(rule.Options, typed)}
+                """))}</details>
+            """);
+    }
 
     private async Task<DashboardActionResult> CheckAsync(FormValues form, CancellationToken cancellation)
     {
@@ -140,7 +151,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
             {RenderNotes(reply.Notes)}
             <p>{PrePublishNotices.DescribeAudience(reply.Preview.PrivateNetwork)}</p>
             {DashboardActionControls.Owner.Form(route, label, "", Html.Of($"""
-                {Html.Each(_options, one => DashboardActionControls.Hidden(one.Name, form[one.Name]))}
+                {FollowRuleForm.RenderHidden(form)}
                 {DashboardActionControls.Hidden("source", form["source"])}
                 {DashboardActionControls.Hidden("terms", terms)}
                 """))}
@@ -167,17 +178,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
 
     private FollowRequest ToRequest(FormValues form, bool isSaved, bool isPreview)
     {
-        ulong ReadSize(string name) => ByteSize.TryParseUnsigned(form[name], out var bytes) ? bytes
-            : throw new CommandException(ErrorCode.BadSize, $"'{form[name]}' is not a size: write one such as 500GB");
-        uint ReadCount(string name) => uint.TryParse(form[name], CultureInfo.InvariantCulture, out var count) ? count
-            : throw new CommandException(
-                ErrorCode.BadNumber, $"'{form[name]}' is not a whole number: write one such as 3");
-
-        var options = new FollowOptions { Licences = { form["licence"] }, Exclude = { form["exclude"] } };
-        if (form["budget"].Length > 0) options.BudgetBytes = ReadSize("budget");
-        if (form["max-size"].Length > 0) options.MaxModelBytes = ReadSize("max-size");
-        if (form["min-likes"].Length > 0) options.MinLikes = ReadCount("min-likes");
-        if (form["copies"].Length > 0) options.Copies = ReadCount("copies");
+        var options = FollowRuleForm.ReadEdits(form);
         // The configured hub takes precedence over the server in a pasted URL.
         var hub = isSaved ? "" : settings.Latest.Get<Uri>(SettingTable.DashboardHub).AbsoluteUri;
         return new() { Source = new() { Model = form["source"], Hub = hub }, Options = options, DryRun = isPreview };
@@ -193,4 +194,19 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
             <p class="small">{ShellCommandMarkup.Inline(FollowFormatter.FormatState(model))}</p></li>
             """))}</ul>
         """);
+
+    private sealed record PageState
+    {
+        /// <summary>The source of the rule whose models are listed; empty for none.</summary>
+        public string Selected { get; init; } = "";
+
+        /// <summary>The source that was entered as a model; empty for none.</summary>
+        public string Lab { get; init; } = "";
+
+        /// <summary>The rejected form for a new rule.</summary>
+        public FormValues Added { get; init; } = FormValues.None;
+
+        /// <summary>The rejected form for an existing rule.</summary>
+        public FormValues Edited { get; init; } = FormValues.None;
+    }
 }

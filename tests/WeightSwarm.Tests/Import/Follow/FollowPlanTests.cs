@@ -181,6 +181,29 @@ public sealed class FollowPlanTests
         Assert.Equal(["a*", "b*"], rule.Exclude);
     }
 
+    [Fact]
+    public void Exclusion_AndOwnTarget_CanBeRemoved()
+    {
+        var rule = _rule.With(new() { Copies = 2, Exclude = { "a*", "b*" } })
+            .With(new() { DefaultCopies = true, StopExcluding = { "a*", "unknown" }, Exclude = { "c*" } });
+
+        Assert.Equal(0u, rule.Copies);
+        Assert.Equal(["b*", "c*"], rule.Exclude);
+    }
+
+    [Theory]
+    [InlineData("https://huggingface.co/lab", "lab")]
+    [InlineData("huggingface.co/lab/models?sort=likes", "lab")]
+    [InlineData("https://mirror.example/hf/lab/", "lab")]
+    [InlineData("https://hf.co/collections/lab/best-01ab", "collections/lab/best-01ab")]
+    [InlineData("lab/M-*", "lab/M-*")]
+    [InlineData("lab", null)]
+    [InlineData("https://huggingface.co/lab/model", null)]
+    [InlineData("https://huggingface.co/datasets", null)]
+    [InlineData("https://other.example/lab", null)]
+    public void Group_IsAPattern_OrALinkToALabOnAHub(string text, string? source) =>
+        Assert.Equal(source, FollowSource.FindGroup(text, "https://mirror.example/hf/"));
+
     [Theory]
     [InlineData("lab/*", "lab")]
     [InlineData("https://huggingface.co/lab/models?p=1", "lab")]
