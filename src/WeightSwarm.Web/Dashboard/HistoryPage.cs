@@ -17,6 +17,9 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
     private const long HourMs = ReplicaCountHistoryStore.HourMs;
     private const uint MaxPerKind = 10, MaxFiltered = 200;
 
+    // The width of an hour or a day in a chart. It divides evenly among up to four values.
+    private const int StepWidth = 12;
+
     public void Map(WebApplication app) => app.MapPage("/history", async (context, _) =>
     {
         var (model, kind) = ($"{context.Request.Query["model"]}".Trim(), $"{context.Request.Query["kind"]}");
@@ -47,23 +50,23 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
             .OfType<HourlyTraffic>().GroupBy(hour => (hour.Hour - first) / hours)
             .Select(step => new Row(
                 step.Key, step.Sum(hour => hour.Up), step.Sum(hour => hour.Down),
-                step.Min(hour => hour.Hour == last ? total.Copies
-                    : counts.LastOrDefault(row => row.SinceMs / HourMs <= hour.Hour)?.Copies)))
+                KeepExtremes([.. step.SelectMany(hour => ListCounts(hour.Hour))])))
             .ToList();
-        var traffic = new StepChart(0, count, rows.Max(row => (long?)Math.Max(row.Up, row.Down)) ?? 0);
-        var copies = new StepChart(0, count, Math.Max(Math.Max(1, total.Target), rows.Max(row => row.Copies) ?? 0));
+        List<long> sums = [.. rows.SelectMany(row => row.Copies), total.Copies];
+        var traffic = new StepChart(0, count * StepWidth, rows.Max(row => (long?)Math.Max(row.Up, row.Down)) ?? 0);
+        var copies = traffic with { Max = Math.Max(Math.Max(1, total.Target), sums.Max()) };
         return Html.Card(unit, $"Last {count} {unit}s", "", $"""
             {StepChart.Render(
                 $"Traffic per {unit}: {ByteSize.FormatCompact(rows.Sum(row => row.Up))} sent and "
                     + $"{ByteSize.FormatCompact(rows.Sum(row => row.Down))} received in total.",
                 ByteSize.FormatCompact(traffic.Max), start, "solid: sent; dashed: received",
-                traffic.RenderLine("line", ToSteps(row => row.Up)),
-                traffic.RenderLine("received", ToSteps(row => row.Down)))}
+                traffic.RenderLine("line", ToSteps(row => [row.Up])),
+                traffic.RenderLine("received", ToSteps(row => [row.Down])))}
             {StepChart.Render(
                 $"{DescribeShortfall(total)} The chart adds up the copies of all models: the sum is {total.Copies} "
-                    + $"now, and its lowest value was {rows.Min(row => row.Copies) ?? total.Copies}.",
+                    + $"now{(sums.Min() == sums.Max() ? "" : $", and has ranged from {FormatRange(sums)}")}.",
                 $"{copies.Max}", start, "dotted: sum of the targets",
-                copies.RenderLine("wanted", [new(0, count, total.Target)]),
+                copies.RenderLine("wanted", [new(0, copies.To, total.Target)]),
                 copies.RenderLine("line", ToSteps(row => row.Copies)))}
             <p class="small">A gap means that this node was off, asleep or not yet recording.</p>
             <details id="{unit}-values"><summary>Values by {unit}</summary>
@@ -71,13 +74,38 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
             <th scope="col">Copies of all models</th></tr></thead><tbody>{Html.Each(rows, row => Html.Of($"""
                 <tr><td>{FormatTime((first + row.Step * hours) * HourMs, zone)}</td>
                 <td>{ByteSize.FormatCompact(row.Up)}</td><td>{ByteSize.FormatCompact(row.Down)}</td>
-                <td>{$"{row.Copies}"}</td></tr>
+                <td>{FormatRange(row.Copies)}</td></tr>
                 """))}</tbody></table></details>
             """);
 
-        List<ChartStep> ToSteps(Func<Row, long?> value) => [.. rows.Where(row => value(row) is not null)
-            .Select(row => new ChartStep(row.Step, row.Step + 1, value(row)!.Value))];
+        // The count at the start of an hour, and then each change during it.
+        IEnumerable<long> ListCounts(long hour)
+        {
+            if (counts.LastOrDefault(row => row.SinceMs <= hour * HourMs) is { } before) yield return before.Copies;
+            foreach (var change in counts.Where(row => row.SinceMs / HourMs == hour)) yield return change.Copies;
+            if (hour == last) yield return total.Copies;
+        }
+
+        List<ChartStep> ToSteps(Func<Row, List<long>> select) =>
+            [.. rows.SelectMany(row => DivideStep(row.Step, select(row)))];
     }
+
+    /// <summary>Keeps the first, lowest, highest and last value, in their order.</summary>
+    private static List<long> KeepExtremes(List<long> values)
+    {
+        if (values.Count == 0) return [];
+        SortedSet<int> kept = [0, values.IndexOf(values.Min()), values.IndexOf(values.Max()), values.Count - 1];
+        return [.. kept.Select(index => values[index])];
+    }
+
+    private static IEnumerable<ChartStep> DivideStep(long step, List<long> values)
+    {
+        var (start, width) = (step * StepWidth, StepWidth / Math.Max(1, values.Count));
+        return values.Select((value, at) => new ChartStep(start + at * width, start + (at + 1) * width, value));
+    }
+
+    private static string FormatRange(List<long> values) =>
+        values.Count == 0 ? "" : string.Join(" to ", new[] { values.Min(), values.Max() }.Distinct());
 
     // The sum leaves out copies above a model's target, so it reaches the targets' sum only if every model does.
     private static string DescribeShortfall((int Copies, int Target) total) =>
@@ -114,5 +142,5 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
             """))}
         """);
 
-    private sealed record Row(long Step, long Up, long Down, int? Copies);
+    private sealed record Row(long Step, long Up, long Down, List<long> Copies);
 }

@@ -47,17 +47,22 @@ public sealed class HistoryRecorder(
         Total = (models.Sum(model => Math.Min(model.Counted, model.Target)), models.Sum(model => model.Target));
         // A row dated by a clock that is ahead would expire all copy counts.
         if (snapshot.ClockSuspectReason is not null) return;
+        var reach = snapshot.GetReachability(now)!;
         _detector.Observe(new NetworkObservation(
-            $"network:{snapshot.Network}", snapshot.GetReachability(now)!, health, !snapshot.Peers.IsEmpty, unheard!,
-            snapshot.GetName)
+            $"network:{snapshot.Network}", reach, health, !snapshot.Peers.IsEmpty, unheard!, snapshot.GetName)
         { Departed = snapshot.Departed.Keys });
-        if (!_detector.IsSettled) return;
-        // A new entry can arrive before the record of its first copy, and the chart keeps each hour's minimum.
-        bool IsNew(ModelHealth model) => model.Counted == 0
-            && Math.Abs(now.UnixMs - view.Find(model.Entry.ModelId)!.AddedMs) < swarm.Timings.StartupQuietMs;
-        store.CopyHistory.Record(
-            models.Where(model => !IsNew(model)).Select(model => (model.Entry.ModelId, model.Counted))
-                .Append((ReplicaCountHistoryStore.AllModels, Total.Copies)),
-            now.UnixMs);
+
+        var counts = models.Where(IsCountKnown).Select(model => (model.Entry.ModelId, model.Counted)).ToList();
+        if (_detector.IsSettled || (counts.Count > 0 && counts.Count == models.Length))
+            counts.Add((ReplicaCountHistoryStore.AllModels, Total.Copies));
+        store.CopyHistory.Record(counts, now.UnixMs);
+
+        // A new entry can arrive before the record of its first copy. No older copies of it are yet to be heard of.
+        bool IsCountKnown(ModelHealth model)
+        {
+            var ageMs = Math.Abs(now.UnixMs - view.Find(model.Entry.ModelId)!.AddedMs);
+            var isNew = ageMs < Math.Min(swarm.Timings.StartupQuietMs, reach.AwakeMs);
+            return isNew ? model.Counted > 0 : _detector.IsSettled;
+        }
     }
 }

@@ -16,7 +16,7 @@ internal static class ReplicaCountHistorySection
     public static Html Render(
         IReadOnlyList<ReplicaCountHistoryEntry> past, int copies, int target, DateTimeOffset now) =>
         Html.Card("history", "Copies over time", "history", $"""
-        {(past.Count == 0 ? Html.Of($"<p>This node has only just started recording. Check back in an hour.</p>")
+        {(past.Count == 0 ? Html.Of($"<p>This node has only just started recording. Check back in a few minutes.</p>")
             : RenderChart(past, copies, target, now))}
         """);
 
@@ -28,9 +28,11 @@ internal static class ReplicaCountHistorySection
         var max = Math.Max(target, Math.Max(copies, past.Max(row => row.Copies)));
         var worst = past.Reverse().MinBy(row => row.Copies)!;
         var current = Plural.Format(copies, "copy", "copies");
+        var higher = past.LastOrDefault(row => row.Copies > copies);
         var summary = worst.Copies < copies
             ? $"{current} now; the lowest count was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
-            : past.Any(row => row.Copies > copies) ? $"{current} now, the lowest count so far."
+            : higher is not null ? $"{current} now, down from {higher.Copies}."
+            : copies == 0 ? "This node has never recorded a copy."
             : $"Steady at {copies}.";
         var chart = new StepChart(first, nowMs, max);
         var steps = past.Zip(

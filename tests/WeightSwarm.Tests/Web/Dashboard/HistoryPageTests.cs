@@ -27,8 +27,30 @@ public sealed class HistoryPageTests
             .ToString();
         Assert.Contains("12 MB sent", page, StringComparison.Ordinal);
         Assert.Contains("need 3 more copies in total", page, StringComparison.Ordinal);
-        Assert.Contains("the sum is 6 now, and its lowest value was 1.", page, StringComparison.Ordinal);
+        Assert.Contains("the sum is 6 now, and has ranged from 1 to 40.", page, StringComparison.Ordinal);
         Assert.Equal([2, 2], page.Split("class=\"line\" d=\"")[1..].Select(d => d.Split('"')[0].Count(c => c == 'M')));
+    }
+
+    [Theory]
+    [InlineData("hour", 24)]
+    [InlineData("day", 30)]
+    public void Chart_ShowsADrop_WithinItsStep(string unit, int count)
+    {
+        using var folder = new TempFolder();
+        var time = new ManualTime(1_800_000_000_000);
+        using var store = NodeStore.Open(folder.Root, time);
+        store.TrafficHistory.Add(up: 1, down: 0);
+        store.TrafficHistory.Save();
+        foreach (var copies in new[] { 0, 1, 0 })
+        {
+            time.Advance(60_000);
+            store.CopyHistory.Record([(ReplicaCountHistoryStore.AllModels, copies)], time.UnixMs);
+        }
+
+        var page = $"{HistoryPage.RenderPeriod(store, (0, 1), unit, count, time.GetUtcNow(), TimeZoneInfo.Utc)}";
+
+        Assert.Contains("the sum is 0 now, and has ranged from 0 to 1.", page, StringComparison.Ordinal);
+        Assert.Matches(@"class=""line"" d=""M\S+ 100H\S+ 0H\S+ 100H1000""", page);
     }
 
     [Fact]

@@ -16,22 +16,38 @@ public sealed class ReplicaCountHistoryStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Record_KeepsMinimumPerHour()
+    public void Record_KeepsEveryDrop_AndDelaysTheRiseAfterIt()
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            RecordCopies(store, 0, 3);
+            RecordCopies(store, 0, 2);
+            RecordCopies(store, 1, 3);
             RecordCopies(store, Hour / 2, 1);
             RecordCopies(store, Hour - 1, 3);
         }
         using var reopened = StoreFiles.Open(_folder);
         RecordCopies(reopened, Hour, 3);
+        RecordCopies(reopened, 2 * Hour, 3);
         RecordCopies(reopened, 5 * Hour, 3);
         RecordCopies(reopened, 7 * Hour, 2);
         RecordCopies(reopened, 6 * Hour, 1);
         reopened.CopyHistory.Record([(_two, 9)], 7 * Hour);
-        Assert.Equal([(0, 1), (Hour, 3), (7 * Hour, 2)], GetHistory(reopened, _one));
+        Assert.Equal([(0, 2), (1, 3), (Hour / 2, 1), (2 * Hour, 3), (7 * Hour, 2)], GetHistory(reopened, _one));
         Assert.Equal([(7 * Hour, 9)], GetHistory(reopened, _two));
+    }
+
+    [Fact]
+    public void Record_RandomCounts_NeverShowsMoreCopiesThanThereWere_InFewRows()
+    {
+        using var store = StoreFiles.Open(_folder);
+        var random = new Random(1);
+        var counts = Enumerable.Range(0, 600).Select(minute => (At: minute * 60_000L, Copies: random.Next(4))).ToList();
+        foreach (var (at, copies) in counts) RecordCopies(store, at, copies);
+
+        var rows = GetHistory(store, _one);
+        Assert.Subset(counts.ToHashSet(), rows.ToHashSet());
+        Assert.All(counts, count => Assert.InRange(rows.Last(row => row.Since <= count.At).Copies, 0, count.Copies));
+        Assert.InRange(rows.Count, 10, 6 * 11);
     }
 
     [Fact]

@@ -54,7 +54,9 @@ public sealed class ModelSectionsTests
     [Theory]
     [InlineData("Steady at 3.", 3, 3)]
     [InlineData("3 copies now; the lowest count was 1 (5 June).", 3, 2, 1, 3)]
-    [InlineData("1 copy now, the lowest count so far.", 1, 3, 2)]
+    [InlineData("1 copy now, down from 2.", 1, 3, 2)]
+    [InlineData("0 copies now, down from 1.", 0, 1, 0)]
+    [InlineData("This node has never recorded a copy.", 0, 0)]
     public void History_StartsWithASummary(string summary, int copies, params int[] past)
     {
         var page = ReplicaCountHistorySection.Render(
