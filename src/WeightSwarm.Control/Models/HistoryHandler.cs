@@ -17,13 +17,14 @@ public static class HistoryFormatter
     public static ImmutableArray<string> Kinds { get; } =
     [
         "added", "withdrawn", "copied", "degraded", "lost", "repaired", "released", "erased", "origin-vanished",
-        "origin-returned", "joined", "offline", "returned", "left",
+        "origin-returned", "joined", "offline", "returned", "left", "pin", "removal", "approval", "block", "curator",
+        "refusal", "target",
     ];
 
-    /// <summary>Returns the name of the model or member that an event is about.</summary>
+    /// <summary>Returns the name of the model or member that an event is about, or else "network".</summary>
     public static string FormatSubject(HistoryEvent item) =>
         item.Model.Length > 0 ? ModelLabels.Format(item.Model, item.Selection)
-            : NodeName.Format(item.NodeName, item.NodeId);
+            : item.NodeId.Length > 0 ? NodeName.Format(item.NodeName, item.NodeId) : "network";
 
     /// <summary>Describes an event, with the size of the affected parts if it has one.</summary>
     public static string FormatDetails(HistoryEvent item) =>

@@ -25,7 +25,7 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
         var (model, kind) = ($"{context.Request.Query["model"]}".Trim(), $"{context.Request.Query["kind"]}");
         var request = new HistoryRequest { Model = model, Kind = kind };
         request.MaxPerKind = kind.Length > 0 ? MaxFiltered : MaxPerKind;
-        var reply = await history.ListAsync(request, context.RequestAborted);
+        var reply = await ListAsync(request, context.RequestAborted);
         var (now, zone) = (clock.Time.GetUtcNow(), clock.Time.LocalTimeZone);
         var offset = ReplicaCountHistorySection.FormatOffset(clock.Time.GetLocalNow());
         var main = Html.Of($"""
@@ -38,6 +38,19 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
             """);
         return new DashboardPage("History", main) { RefreshSeconds = 60 };
     });
+
+    private async Task<HistoryReply> ListAsync(HistoryRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await history.ListAsync(request, cancellation);
+        }
+        catch (CommandException e) when (e.ExitCode is ExitCode.NotFound or ExitCode.Usage)
+        {
+            // The user needs the filter's form in order to correct it.
+            return new HistoryReply();
+        }
+    }
 
     /// <summary>Charts the last <c>count</c> hours or days. Those in which the daemon never ran are gaps.</summary>
     internal static Html RenderPeriod(
@@ -127,7 +140,9 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
                 {(kind == request.Kind ? Html.Of($"aria-current=\"true\"") : Html.None)}
                 >{(kind.Length > 0 ? kind : "all")}</a>
             """))}</nav>
-        {(reply.Events.Count == 0 ? Html.Of($"<p>No events.</p>") : Html.Of($"""
+        {(reply.Events.Count == 0 ? Html.Of($"""
+            <p>No events{(request is { Model: "", Kind: "" } ? "" : " match this filter")}.</p>
+            """) : Html.Of($"""
             <table><thead><tr><th scope="col">When</th><th scope="col">Event</th><th scope="col">Details</th></tr>
             </thead><tbody>{Html.Each(reply.Events.Reverse(), item => Html.Of($"""
                 <tr><td>{FormatTime((long)item.AtMs, zone)}</td><td>{item.Kind}</td>

@@ -35,8 +35,9 @@ public sealed class HistoryRecorder(
 
     private async Task ObserveAsync(bool isForced, CancellationToken cancellation)
     {
-        var (snapshot, unheard) = await swarm.QueryAsync(
-            core => (core?.Snapshot, core?.View?.Nodes.Keys.ToDictionary(id => id, core.GetUnheardSinceMs)),
+        var (snapshot, unheard, proposals) = await swarm.QueryAsync(
+            core => (core?.Snapshot, core?.View?.Nodes.Keys.ToDictionary(id => id, core.GetUnheardSinceMs),
+                core?.Proposals),
             cancellation);
         if (snapshot is not { View: { } view, Now: var now }) return;
         if (!isForced && view.Version == _version && now.MonotonicMs < _dueMs) return;
@@ -51,6 +52,7 @@ public sealed class HistoryRecorder(
         _detector.Observe(new NetworkObservation(
             $"network:{snapshot.Network}", reach, health, !snapshot.Peers.IsEmpty, unheard!, snapshot.GetName)
         { Departed = snapshot.Departed.Keys });
+        DecisionDetector.Observe(store.History, new(view, now, snapshot.Roster, snapshot.Pinned, proposals!));
 
         var counts = models.Where(IsCountKnown).Select(model => (model.Entry.ModelId, model.Counted)).ToList();
         if (_detector.IsSettled || (counts.Count > 0 && counts.Count == models.Length))

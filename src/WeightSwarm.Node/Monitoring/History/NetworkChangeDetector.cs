@@ -134,6 +134,11 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
         if (known is { Gone: true }) Emit(state, "added", "added to the catalogue again");
         else if (known is null && model.AddedMs > 0) Emit(state, "added", "added to the catalogue", model.AddedMs);
 
+        if (known is { Gone: false, HasTarget: true } && known.Target != model.Entry.Copies)
+            Emit(state, "target", "target changed to " + (model.Entry.Copies == 0
+                ? "the network's" : Plural.Format(model.Entry.Copies, "copy", "copies")));
+        state.Target = model.Entry.Copies;
+
         if (state.OriginVanished ? model.Origin.IsHosted && IsConfirmed($"origin {id}") : model.Origin.HasVanished)
         {
             state.OriginVanished = model.Origin.HasVanished;

@@ -114,7 +114,7 @@ public sealed partial class RouteNameTests : IAsyncLifetime
         // The page shows no IDs, so the row compares the names in its events.
         await Matrix.CheckAsync(
             "/history?model=NAME",
-            form => form.IsError ? NotFound : form.Matches is { } found ? Join(found.Split(' ').Select(GetName)) : null,
+            form => form.IsError ? "" : form.Matches is { } found ? Join(found.Split(' ').Select(GetName)) : null,
             name => SendAsync($"{All.EndpointUrl}/history?model={Uri.EscapeDataString(name)}", body =>
                 Join(EventSubject().Matches(Decode(body)).Select(one => one.Groups[1].Value))));
 

@@ -108,6 +108,38 @@ public sealed class NetworkChangeDetectorTests : IDisposable
         }
     }
 
+    [Fact]
+    public void MemberThatDisappears_LeftOnPurpose_OnlyIfItWasJustHeard()
+    {
+        Watch(CreateView(0, 1, 2));
+        Assert.Contains("left", Watch(CreateView(0, 1)), StringComparison.Ordinal);
+        Sleep(200 * Hour);
+        Assert.Contains("left", Watch(CreateView(0)), StringComparison.Ordinal);
+
+        Assert.Equal(
+            ["left the network", "left the network, or has been offline for too long"],
+            _store.History.List().Where(item => item.Kind == "left").Select(item => item.Text));
+    }
+
+    [Fact]
+    public void TargetOfAModel_IsRecordedWhenItChanges_ButNotAfterAnUpgrade()
+    {
+        Assert.Equal("added", Watch(WithTarget(2)));
+        var id = $"{CreateView(0).Models[0].Entry.ModelId}";
+        var older = _store.History.States[id].Clone();
+        older.ClearTarget();
+        _store.History.Add([], _store.History.States.SetItem(id, older));
+        Assert.Equal("", Watch(WithTarget(2)));
+        Assert.Equal("target target", $"{Watch(WithTarget(4))} {Watch(WithTarget(0))}");
+
+        static SwarmView WithTarget(int copies)
+        {
+            var view = CreateView(0);
+            var entry = view.Models[0].Entry with { Copies = copies };
+            return view with { Models = [view.Models[0] with { Entry = entry }] };
+        }
+    }
+
     private static SwarmView CreateView(params int[] holders)
     {
         var fixture = new SwarmFixture().WithCopies(3, timings: TimingProfile.Real).With(SwarmFixture.Model(0, 2));
