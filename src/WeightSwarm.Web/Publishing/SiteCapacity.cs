@@ -9,6 +9,9 @@ namespace WeightSwarm.Web.Publishing;
 /// <param name="NeededBytes">A lower bound of the further space that the missing copies need; may be 0.</param>
 internal sealed record SiteCapacity(int Nodes, decimal DonatedBytes, long NeededBytes)
 {
+    /// <summary>Whether a volunteer's space counts only once the founder or a curator has approved the node.</summary>
+    public bool RequiresApproval { get; init; }
+
     public static SiteCapacity Compute(SwarmView view, Instant now)
     {
         // An offline node counts for as long as its copies do, so that the totals do not change every night.
@@ -16,7 +19,10 @@ internal sealed record SiteCapacity(int Nodes, decimal DonatedBytes, long Needed
             .Where(node => node is { IsCounted: true, Draining: false })
             .Where(node => node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs).ToList();
         return new(
-            nodes.Count, nodes.Sum(node => (decimal)node.DonatedBytes), SpaceShortfallCalculator.Compute(view, now));
+            nodes.Count, nodes.Sum(node => (decimal)node.DonatedBytes), SpaceShortfallCalculator.Compute(view, now))
+        {
+            RequiresApproval = view.Policy.RequiresApproval,
+        };
     }
 
     /// <summary>

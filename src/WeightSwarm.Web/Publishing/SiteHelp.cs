@@ -6,12 +6,12 @@ using WeightSwarm.Web.Dashboard.Markup;
 namespace WeightSwarm.Web.Publishing;
 
 /// <summary>Renders what the archive needs, and the ways to help. The invite is null if the site has none.</summary>
-internal sealed class SiteHelp(SitePages pages, InviteWithNotes? invite)
+internal sealed class SiteHelp(SitePages pages, SiteCapacity capacity, InviteWithNotes? invite)
 {
     /// <summary>Renders the summary for the index's first screen.</summary>
-    public Html RenderAppeal(SiteCapacity capacity, IEnumerable<SiteModel> models) => Html.Card(
-        "appeal", FormatTotals(capacity), "appeal", $"""
-        <p>{RenderNeed(capacity, models)}</p>
+    public Html RenderAppeal(IEnumerable<SiteModel> models) => Html.Card(
+        "appeal", FormatTotals(), "appeal", $"""
+        <p>{RenderNeed(models)}</p>
         {(invite is null ? Html.Of($"""
             <p>To donate space, ask this site's publisher for an invite. Without one, you can
             <a href="#seed">seed with a torrent client</a> or <a href="#mirror">mirror this archive</a>.</p>
@@ -37,12 +37,12 @@ internal sealed class SiteHelp(SitePages pages, InviteWithNotes? invite)
         {pages.RenderCommand($"weightswarm follow {ShellQuoting.Quote(pages.Link)} --budget 1TB")}
         """);
 
-    private static string FormatTotals(SiteCapacity capacity) =>
+    private string FormatTotals() =>
         $"This archive has {Plural.Format(capacity.Nodes, "node")} and " +
         $"{(capacity.DonatedBytes == 0 ? "no" : $"{ByteSize.FormatCompact(capacity.DonatedBytes)} of")} donated space";
 
     // The need is a lower bound, so a need of 0 does not show that the space is enough.
-    private static Html RenderNeed(SiteCapacity capacity, IEnumerable<SiteModel> models)
+    private Html RenderNeed(IEnumerable<SiteModel> models)
     {
         const string RoomToGrow = "More space lets it preserve more models.";
         if (capacity.NeededBytes > 0)
@@ -62,5 +62,9 @@ internal sealed class SiteHelp(SitePages pages, InviteWithNotes? invite)
         <p>To help, <a href="#install">install WeightSwarm</a> on Linux and run this. It asks how much space you want to
         donate.</p>
         {pages.RenderCommand($"sudo weightswarm setup --invite {ShellQuoting.Quote(pages.Link)}")}
+        {(!capacity.RequiresApproval ? Html.None : Html.Of($"""
+            <p><strong>Your node needs approval</strong> before it stores anything. Ask this site's publisher for it,
+            with the node ID that <code>weightswarm status</code> shows.</p>
+            """))}
         """);
 }

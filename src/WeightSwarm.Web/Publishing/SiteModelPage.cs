@@ -26,6 +26,7 @@ internal static class SiteModelPage
         var downloads = new SiteDownloads(pages, model, content);
         return pages.Render(commit.Model, "../../", $"""
             <section class="answer site-answer"><h1><bdi>{commit.Model}</bdi></h1>
+            {(site.IsVanished ? Html.Of($"""<p class="lead gone">{SitePages.FormatOrigin(site)}.</p>""") : Html.None)}
             <p class="lead">{Summarise(commit, card.Task)}</p>
             <p class="small">{SitePages.FormatCopies(site)} on {pages.Date}: {SitePages.FormatHealth(site)}.
             That says nothing about whether the model is harmless to run.</p>
@@ -52,7 +53,7 @@ internal static class SiteModelPage
                     other => RenderRow("Other commit", model.FormatRevision(other)))}
                 {RenderRow("Proof", DescribeProof(proof))}
                 {RenderRow("Origin", commit.Entry.Origin.Length > 0 ? commit.Entry.Origin : commit.Entry.Source)}
-                {RenderRow("Status", SitePages.FormatOrigin(site))}
+                {RenderRow("Status", site.IsVanished ? "" : SitePages.FormatOrigin(site))}
                 {RenderRow("Added", SitePages.FormatDate(site.AddedMs))}
                 {RenderRow("Model id", commit.ModelId.ToString())}
                 </dl>

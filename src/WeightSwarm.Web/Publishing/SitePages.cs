@@ -102,14 +102,14 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         var byVanished = models.ToLookup(model => vanished.Contains(model.Entry.Model));
         var size = ByteSize.Format(models.Sum(model => model.Entry.Bytes));
-        var help = new SiteHelp(this, invite);
+        var help = new SiteHelp(this, capacity, invite);
         return Render("Preserved models", "", $"""
             <section class="answer site-answer">
             <h1>{(models.Count == 0 ? "No models yet" : $"{Plural.Format(models.Count, "model")}, {size}")}</h1>
             <p class="lead">Volunteers keep verified copies of openly released model weights. Anyone can fetch them,
             without an account.</p>
             <p class="small">Figures as of {Date} (UTC).</p></section>
-            {help.RenderAppeal(capacity, models.Select(model => model.Site))}
+            {help.RenderAppeal(models.Select(model => model.Site))}
             {(models.Count == 0 ? Html.None : SiteModelList.Finder)}
             {SiteModelList.Render("vanished", "Vanished from their origin", byVanished[true])}
             {SiteModelList.Render("listed", byVanished.Contains(true) ? "Other models" : "Models", byVanished[false])}

@@ -40,9 +40,22 @@ function enableSorting(select) {
 const splitName = name => name.split(/[/_. :@-]/).filter(Boolean);
 
 // The rule of CatalogueFuzzySearch. The text also has what the row shows, such as its quantisations.
-function matches({ text, parts, hashes }, word) {
+function matches({ text, parts, hashes }, word, query) {
+  // git shows seven characters of a commit. Fewer, such as "7b", are one only after an @.
+  const mayBeHash = word.length >= 7 || query.includes(`@${word}`);
   return text.includes(word) || splitName(word).every(part => parts.includes(part))
-    || word.length >= 8 && hashes.some(hash => hash.startsWith(word));
+    || mayBeHash && hashes.some(hash => hash.startsWith(word));
+}
+
+// Separates the hashes from a version's other text, because a search must not match inside them.
+function readVersion(row, element) {
+  const hash = /\b[0-9a-f]{12,}\b/g;
+  const name = row.querySelector(".name bdi").textContent.toLowerCase();
+  const id = element.querySelector("a").getAttribute("href").split("/")[1];
+  const details = [row.querySelector(".name").textContent, element.textContent, element.dataset.words,
+    element.dataset.hashes, id].join(" ").toLowerCase();
+  const text = `${name} ${details.replace(hash, " ")}`;
+  return { element, text, parts: splitName(name), hashes: details.match(hash) };
 }
 
 function enableSearch(finder) {
@@ -51,17 +64,13 @@ function enableSearch(finder) {
   // A row with several versions has an element for each.
   const versions = rows.flatMap(row => {
     const listed = [...row.querySelectorAll(".versions li")];
-    return (listed.length > 0 ? listed : [row]).map(element => ({
-      element,
-      text: `${row.querySelector(".name").textContent} ${element.textContent} ${element.dataset.words}`.toLowerCase(),
-      parts: splitName(row.querySelector(".name bdi").textContent.toLowerCase()),
-      hashes: [element.querySelector("a").getAttribute("href").split("/")[1], ...element.dataset.hashes.split(" ")],
-    }));
+    return (listed.length > 0 ? listed : [row]).map(element => readVersion(row, element));
   });
   const filter = () => {
-    const words = input.value.toLowerCase().split(/\s+/).flatMap(word => findName(word).split(/[@:]/))
-      .filter(word => word && !(["main", "latest"].includes(word) && /[@:]/.test(input.value)));
-    for (const version of versions) version.element.hidden = !words.every(word => matches(version, word));
+    const query = input.value.toLowerCase();
+    const words = query.split(/\s+/).flatMap(word => findName(word).split(/[@:]/))
+      .filter(word => word && !(["main", "latest"].includes(word) && /[@:]/.test(query)));
+    for (const version of versions) version.element.hidden = !words.every(word => matches(version, word, query));
     for (const row of rows.filter(row => row.querySelector(".versions")))
       row.hidden = !row.querySelector(".versions li:not([hidden])");
     for (const list of document.querySelectorAll(".models")) list.hidden = !list.querySelector(".model:not([hidden])");

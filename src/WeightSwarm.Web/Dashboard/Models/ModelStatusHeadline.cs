@@ -52,9 +52,9 @@ internal static class ModelStatusHeadline
     private static string DescribeHealth(ModelHealth health)
     {
         var unrestorable = UnreachableNodeFormatter.ExplainUnrestorable(health);
-        if (health.GetCondition() == ModelCondition.DiskMissing) return $"This model {unrestorable}.";
-        var text = ModelStatusText.DescribeStateInFull(health);
-        if (health.Origin is { ExtraCopies: > 0 } origin) text = $"It {origin.Words}. {text}";
+        var text = health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "";
+        if (health.GetCondition() == ModelCondition.DiskMissing) return $"{text}This model {unrestorable}.";
+        text += ModelStatusText.DescribeStateInFull(health);
         if (ModelStatusText.DescribeOutlook(health) is { } outlook) text += $" {outlook}.";
         if (unrestorable is not null) text += $" It {unrestorable}.";
         return text;
