@@ -81,6 +81,7 @@ public sealed class NotificationCommandHandler(
             var delivery = await sender.SendAsync(receiver, notice, cancellation);
             // Clear the backoff, so that pending notifications go out at the next check.
             if (delivery.IsDelivered) failures.Forget(receiver.Address);
+            store.Notifications.SetTestFailure(receiver.Address, delivery.IsDelivered ? null : delivery.Detail);
             var info = MapReceiver(receiver);
             info.Answer = delivery.Detail;
             info.Problem = delivery.IsDelivered ? "" : delivery.Detail;
@@ -119,7 +120,9 @@ public sealed class NotificationCommandHandler(
         ForLife = receiver.IsHeartbeat,
         IsConfigured = receivers.GetConfigured().Any(r => r.Address == receiver.Address),
         ToldMs = (ulong)store.Notifications.GetHistory(receiver.Address).SentMs,
-        Problem = failures.FindFailure(receiver.Address)?.Problem ?? "",
+        Problem = failures.FindFailure(receiver.Address)?.Problem
+            ?? (store.Notifications.FindTestFailure(receiver.Address) is { } failed
+                ? $"the test message was not delivered ({failed})" : ""),
     };
 
     private static ReceiversReply BuildReply(IEnumerable<ReceiverInfo> infos) => new() { Receivers = { infos } };

@@ -46,7 +46,11 @@ public sealed partial class RecipientNotifier(
         CancellationToken stopping)
     {
         var delivery = await sender.SendAsync(recipient, notification, stopping);
-        if (delivery.IsDelivered) failures.Forget(recipient.Address);
+        if (delivery.IsDelivered)
+        {
+            failures.Forget(recipient.Address);
+            store.Notifications.SetTestFailure(recipient.Address, null);
+        }
         else
         {
             if (failures.FindFailure(recipient.Address) is null) LogNotDelivered(recipient.Name, delivery.Detail);

@@ -98,6 +98,7 @@ internal sealed class MetaKey
     public static readonly MetaKey VolumeRestarts = Key("volume-restarts", Kept.No);
     public static readonly MetaKey Events = Prefix("history:", Kept.No);
     public static readonly MetaKey EventStates = Prefix("history-state:", Kept.No);
+    public static readonly MetaKey FailedTest = Prefix("failed_test:", Kept.No);
     public static readonly MetaKey StoringNodes = Key("storing_nodes", Kept.No);
     public static readonly MetaKey KeptByOthers = Key("kept_by_others_at_leaving", Kept.No);
     public static readonly MetaKey CoreTimes = Key("core_times", Kept.No);

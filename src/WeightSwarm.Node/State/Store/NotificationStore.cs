@@ -41,7 +41,25 @@ public sealed class NotificationStore(Database database)
     {
         foreach (var table in _tables)
             session.Execute($"DELETE FROM {table} WHERE address = $address", ("$address", address));
+        session.SetMeta(MetaKey.FailedTest.For(address), null);
     });
+
+    /// <summary>Returns why a recipient's test failed; null if none did, or a message was delivered since.</summary>
+    public string? FindTestFailure(string address) =>
+        database.Read(session => session.GetMetaText(MetaKey.FailedTest.For(address)));
+
+    /// <summary>Stores why a recipient's test failed, or null after a delivery. A failed write is ignored.</summary>
+    public void SetTestFailure(string address, string? problem)
+    {
+        try
+        {
+            if (problem != FindTestFailure(address)) database.SetMeta(MetaKey.FailedTest.For(address), problem);
+        }
+        catch (NodeStoreException)
+        {
+            // Alerts and their tests must work while the state disk is full.
+        }
+    }
 
     /// <summary>Forgets that any recipient was notified of problems with this name.</summary>
     internal void ForgetProblem(string name) =>
