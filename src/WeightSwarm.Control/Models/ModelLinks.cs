@@ -31,6 +31,7 @@ public sealed class ModelLinks
     private readonly CatalogueEntry _entry;
     private readonly Metainfo? _metainfo;
     private readonly TorrentSourceHints _hints;
+    private readonly Uri? _origin;
 
     /// <param name="entry">The model.</param>
     /// <param name="content">Its metadata. Without it, only the hybrid magnet link can be built.</param>
@@ -39,7 +40,7 @@ public sealed class ModelLinks
     {
         (_entry, _metainfo) = (entry, content?.Metainfo);
         var holders = sources.Holders.Select(holder => $"{holder}").ToList();
-        var origin = content is null ? null : sources.Origin?.GetWebSeedUrl(content.Metainfo.Name);
+        _origin = content is null ? null : sources.Origin?.GetWebSeedUrl(content.Metainfo.Name);
         _hints = new TorrentSourceHints
         {
             Peers = Parse([.. sources.Seeders, .. holders.Take(MaxHolderPeers)]),
@@ -47,8 +48,7 @@ public sealed class ModelLinks
             // nodes come last, because aria2 waits for each name to resolve before it tries the next node.
             DhtNodes = !sources.IsInDht ? [] : Parse(
                 [.. sources.Seeders, .. holders.Take(MaxHolderNodes), .. TorrentEngineOptions.StandardDhtNodes]),
-            WebSeeds =
-                [.. sources.Gateways.Select(gateway => gateway.GetWebSeed(entry.ModelId)).Append(origin).OfType<Uri>()],
+            WebSeeds = [.. sources.Gateways.Select(gateway => gateway.GetWebSeed(entry.ModelId))],
         };
     }
 
@@ -68,14 +68,22 @@ public sealed class ModelLinks
         link.Append("&dn=").Append(Uri.EscapeDataString(name));
         link.Append(CultureInfo.InvariantCulture, $"&xl={_entry.Bytes}");
         foreach (var peer in _hints.Peers) link.Append("&x.pe=").Append(Format(peer));
-        foreach (var url in _hints.WebSeeds) link.Append("&ws=").Append(Uri.EscapeDataString(url.AbsoluteUri));
+        foreach (var url in GetHints(version1).WebSeeds)
+            link.Append("&ws=").Append(Uri.EscapeDataString(url.AbsoluteUri));
         foreach (var node in _hints.DhtNodes.TakeLast(MaxMagnetNodes)) link.Append("&dht=").Append(Format(node));
         return link.ToString();
     }
 
     /// <summary>Builds the hybrid or the v1 .torrent.</summary>
     public byte[] BuildTorrent(bool version1) =>
-        version1 ? Metainfo.ToVersion1Bytes(_hints) : Metainfo.ToEngineBytes(_hints);
+        version1 ? Metainfo.ToVersion1Bytes(GetHints(version1)) : Metainfo.ToEngineBytes(GetHints(version1));
+
+    // Clients that know only v1 ask a web seed for the padding files too. A gateway serves them, but an origin cannot.
+    private TorrentSourceHints GetHints(bool version1)
+    {
+        var needsPadding = version1 && Metainfo.Files.Any(file => file.PadBytes > 0);
+        return _origin is null || needsPadding ? _hints : _hints with { WebSeeds = [.. _hints.WebSeeds, _origin] };
+    }
 
     private static List<DnsEndPoint> Parse(IEnumerable<string> addresses) =>
     [
