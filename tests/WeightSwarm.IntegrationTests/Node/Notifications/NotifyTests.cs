@@ -71,6 +71,29 @@ public sealed class NotifyTests
     }
 
     [Fact]
+    public async Task FailedTest_IsListedAfterARestart_UntilAMessageIsDelivered()
+    {
+        using var work = new WorkFolder();
+        await using var chat = await WebhookSink.StartAsync();
+        await using var node = await DaemonProcess.StartAsync(work.At("state"));
+        await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
+        await node.AskAsync("notify", "add", chat.Address);
+        chat.Status = StatusCodes.Status404NotFound;
+        Assert.Equal(1, (await node.RunAsync("notify", "test")).ExitCode);
+        await node.TerminateAsync(_timeout);
+        await node.RestartAsync();
+        Assert.Contains("was not delivered (returned 404", await GetProblemAsync(), StringComparison.Ordinal);
+
+        chat.Status = StatusCodes.Status200OK;
+        await node.AskAsync("donate", "50MB", work.At("donation"));
+        Directory.Move(work.At("donation"), work.At("unplugged"));
+        await Eventually.True(async () => await GetProblemAsync() is null, _timeout, () => node.LogTail);
+
+        async Task<string?> GetProblemAsync() =>
+            (await node.AskAsync("notify")).GetProperty("receivers")[0].GetProperty("problem").GetString();
+    }
+
+    [Fact]
     public async Task Heartbeats_AreSentRepeatedly()
     {
         using var work = new WorkFolder();
