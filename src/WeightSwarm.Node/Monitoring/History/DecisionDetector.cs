@@ -136,7 +136,7 @@ internal static class DecisionDetector
         }
 
         string Describe(NodeId node) =>
-            node == view.Self ? "this node" : NodeName.Format(view.GetName(node), node.ShortId);
+            node == view.Self ? "this node" : NodeName.Format(view.GetName(node), $"{node}");
     }
 
     private static HistoryEvent CreateEvent(CatalogueEntry entry, string kind, string text) =>
