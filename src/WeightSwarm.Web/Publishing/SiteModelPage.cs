@@ -52,7 +52,7 @@ internal static class SiteModelPage
                     model.Entry.ListCommits().Reverse().Where(other => other != commit),
                     other => RenderRow("Other commit", model.FormatRevision(other)))}
                 {RenderRow("Proof", DescribeProof(proof))}
-                {RenderRow("Origin", commit.Entry.Origin.Length > 0 ? commit.Entry.Origin : commit.Entry.Source)}
+                {RenderRow("Origin", commit.Origin.Length > 0 ? commit.Origin : commit.Entry.Source)}
                 {RenderRow("Status", site.IsVanished ? "" : SitePages.FormatOrigin(site))}
                 {RenderRow("Added", SitePages.FormatDate(site.AddedMs))}
                 {RenderRow("Model id", commit.ModelId.ToString())}

@@ -9,10 +9,9 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text output of <c>status</c>: a short summary for the node's owner.</summary>
 internal static class StatusSummaryPrinter
 {
-    private const int MaxFetches = 3, MaxFollowRules = 5, MaxDependencyNotes = 3;
+    private const int MaxFetches = 3, MaxFollowRules = 5, MaxDependencyNotes = 3, MaxRefusals = 5;
 
     // Lower rates are just gossip traffic.
-    private const int MaxRefusals = 5;
     private const ulong MinBytesPerSecond = 10_000;
 
     public static void Write(TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics)

@@ -77,7 +77,7 @@ internal sealed class MembersPage(
         var state = member.Self ? "this node" : peer?.Liveness ?? (member.Left ? "has left" : "not in the network");
         string[] facts = peer is null ? [] :
         [
-            $"{ByteSize.Format(peer.DonatedBytes)} donated, {ByteSize.Format(peer.FreeBytes)} free",
+            $"{ByteSize.Format(peer.DonatedBytes)} donated, {DescribeRoom(peer)}",
             peer.Site, peer.Country, member.Founder ? "founder" : member.Approved ? "approved" : "",
             showsAddress ? peer.Address : "", peer.Relayed ? "through another node" : "", peer.Version,
         ];
@@ -94,6 +94,10 @@ internal sealed class MembersPage(
                 ? $", last seen {DurationFormatter.Format(TimeSpan.FromSeconds(peer.AbsentS))} ago" : "")}</p></li>
             """);
     }
+
+    // A node announces its free space rounded down by up to 3 %, and none while it is paused.
+    private static string DescribeRoom(PeerInfo peer) =>
+        peer.FreeBytes == 0 ? "no room for copies now" : $"about {ByteSize.FormatCompact(peer.FreeBytes)} free";
 
     private static string DescribeStanding(string standing) =>
         Enum.TryParse<MemberStanding>(standing.Replace("-", ""), ignoreCase: true, out var known)

@@ -15,6 +15,7 @@ public sealed class NetworkChangeDetectorTests : IDisposable
     private const long Minute = 60_000, Hour = 60 * Minute;
 
     private readonly TempFolder _folder = new();
+    private readonly List<NodeId> _departed = [];
     private NodeStore _store;
     private NetworkChangeDetector _detector;
     private Instant _now = SwarmFixture.Now;
@@ -109,15 +110,15 @@ public sealed class NetworkChangeDetectorTests : IDisposable
     }
 
     [Fact]
-    public void MemberThatDisappears_LeftOnPurpose_OnlyIfItWasJustHeard()
+    public void MemberThatDisappears_LeftOnPurpose_OnlyIfItSaidSo()
     {
         Watch(CreateView(0, 1, 2));
+        _departed.Add(SwarmFixture.Id(2));
         Assert.Contains("left", Watch(CreateView(0, 1)), StringComparison.Ordinal);
-        Sleep(200 * Hour);
         Assert.Contains("left", Watch(CreateView(0)), StringComparison.Ordinal);
 
         Assert.Equal(
-            ["left the network", "left the network, or has been offline for too long"],
+            ["left the network", "has been offline for too long, or has left"],
             _store.History.List().Where(item => item.Kind == "left").Select(item => item.Text));
     }
 
@@ -181,7 +182,8 @@ public sealed class NetworkChangeDetectorTests : IDisposable
             };
             var unheard = view.Nodes.Values.ToDictionary(
                 node => node.Id, node => node.AbsentSinceMs ?? (hasPeers ? _now.MonotonicMs : _awakeSinceMs));
-            _detector.Observe(new("network", reach, ModelHealthReport.Compute(reach), hasPeers, unheard, _ => ""));
+            _detector.Observe(new("network", reach, ModelHealthReport.Compute(reach), hasPeers, unheard, _ => "")
+            { Departed = _departed });
             _store.History.Save();
         }
 
