@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Control.Networks;

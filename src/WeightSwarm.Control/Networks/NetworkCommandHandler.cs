@@ -2,6 +2,7 @@ using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;

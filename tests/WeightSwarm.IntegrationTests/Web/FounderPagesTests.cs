@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Playwright;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

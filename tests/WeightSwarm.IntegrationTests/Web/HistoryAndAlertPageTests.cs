@@ -15,7 +15,7 @@ public sealed class HistoryAndAlertPageTests(BrowserFixture fixture) : IClassFix
     public async Task Founder_SeesWhatPeopleDid_TheLossOfACopy_AndAFailedTest()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
-        await swarm[1].AskAsync("labels", "--name", "attic");
+        await swarm[1].AskAsync("labels", "set", "--name", "attic");
         await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, 1_000), Model);
         await swarm.WaitForCopiesAsync(swarm[0], Model, 1);
         await using var tab = await fixture.Browser.SignInAsync(

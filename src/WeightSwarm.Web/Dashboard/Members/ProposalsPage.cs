@@ -88,7 +88,7 @@ internal sealed class ProposalsPage(
                 <p class="why">{ShellCommandMarkup.Plain(SentenceFormatter.Capitalise(note))}.</p>
                 """))}
             </section>
-            {ModelRequirementsSection.Render(reply)}
+            {ModelRequirementsSection.Render(reply, DashboardActionControls.Owner)}
             <section class="card" aria-labelledby="files"><h2 id="files">Files</h2>
             <table><thead><tr><th scope="col">File</th><th scope="col">Size</th></tr></thead><tbody>{Html.Each(
                 reply.Files, file => Html.Of($"""

@@ -39,7 +39,7 @@ public sealed class RealReceiverTests : IDisposable
         await using var node = await DaemonProcess.StartAsync(
             _work.At("state"), new DaemonStart { Config = _work.At("settings") });
         await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
-        await node.AskAsync("labels", "--name", "Büro");
+        await node.AskAsync("labels", "set", "--name", "Büro");
         await node.AskAsync("notify", "add", Topic + "?tpl=1&t={{.title}}&m={{.message}}");
         await node.AskAsync("notify", "add", "anna@example.org");
         var donation = _work.At("größere-platte");
