@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Web.Http;
 
@@ -13,19 +12,18 @@ namespace WeightSwarm.Web.Dashboard;
 /// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
 /// cross-site request forgery, from a form on this dashboard.
 /// </summary>
-internal sealed class DashboardWriteAuthorizer(
-    DashboardAuthenticator authenticator, SwarmHandle swarm, NodeStore store, Clock clock) : IHttpRouteProvider
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator, NodeStore store, Clock clock)
+    : IHttpRouteProvider
 {
     // The owner's forms can list a repository's files, or over 50,000 model ids.
     private const int MaxFormBytes = 16 << 10, MaxOwnerFormBytes = 4 << 20;
 
-    private static readonly object _ownerKey = new(), _nameKey = new(), _storeKey = new();
+    private static readonly object _ownerKey = new(), _storeKey = new();
 
     public void Map(WebApplication app) => app.Use((context, next) =>
     {
         context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
-        context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : store.Values.Name.Get();
-        context.Items[_storeKey] = store.Writability;
+        context.Items[_storeKey] = store;
         if (context.GetEndpoint() is not RouteEndpoint) return next(context);
         if (HttpMethods.IsPost(context.Request.Method)) clock.ReportActivity();
         if (IsOwnerAction(context.Request))
@@ -36,13 +34,14 @@ internal sealed class DashboardWriteAuthorizer(
 
     /// <inheritdoc cref="StoreWritability.RunCommandAsync"/>
     public static Task RunActionAsync(HttpContext context, string name, Func<Task> action) =>
-        IsQuery(name) ? action() : ((StoreWritability)context.Items[_storeKey]!).RunCommandAsync(action);
+        IsQuery(name) ? action() : ((NodeStore)context.Items[_storeKey]!).Writability.RunCommandAsync(action);
 
     /// <summary>Whether the request comes from a signed-in user; false unless this middleware has seen it.</summary>
     public static bool IsOwner(HttpContext context) => context.Items[_ownerKey] is true;
 
     /// <summary>Returns this node's display name; empty unless this middleware has seen the request.</summary>
-    public static string GetNodeName(HttpContext context) => context.Items[_nameKey] as string ?? "";
+    public static string GetNodeName(HttpContext context) =>
+        (context.Items[_storeKey] as NodeStore)?.Values.Name.Get() ?? "";
 
     /// <summary>Whether a request is a same-origin form post within the size limit.</summary>
     public static bool IsOwnForm(HttpRequest request) => FormOrigin.IsOwn(request)

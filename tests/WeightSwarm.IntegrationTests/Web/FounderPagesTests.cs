@@ -25,7 +25,7 @@ public sealed class FounderPagesTests(BrowserFixture fixture) : IClassFixture<Br
         await tab.PressAsync("Require approval of nodes");
         await tab.ExpectAsync($"{Model}: from 3 copies to 1");
         await tab.CheckLayoutAsync("preview-approval");
-        Assert.False((await GetRulesAsync(swarm)).GetProperty("approval").GetBoolean());
+        Assert.False((await GetRulesAsync(swarm)).TryGetProperty("approval", out _));
 
         await tab.PressAsync("Settings");
         await tab.Page.GetByLabel("Copies of each model").FillAsync("65");
@@ -88,7 +88,7 @@ public sealed class FounderPagesTests(BrowserFixture fixture) : IClassFixture<Br
         await row.GetByLabel("Term in days").FillAsync("365");
         await tab.PressAsync("Appoint");
         await tab.ExpectAsync("Curator of org/*: 0 models, 0 B of 2 TB");
-        await Assertions.Expect(row.Locator("button")).ToHaveTextAsync(["Remove as curator"]);
+        await Assertions.Expect(row.Locator("form button")).ToHaveTextAsync(["Remove as curator"]);
         await row.GetByText("Remove or block").ClickAsync();
         await tab.CheckLayoutAsync("curator");
 

@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.Web.Dashboard;
@@ -35,7 +34,7 @@ public sealed class DashboardWriteAuthorizerTests : IDisposable
         builder.WebHost.UseKestrelCore();
         _app = builder.Build();
         new DashboardSignInEndpoint(_authenticator).Map(_app);
-        new DashboardWriteAuthorizer(_authenticator, new SwarmHandle(), _store, clock).Map(_app);
+        new DashboardWriteAuthorizer(_authenticator, _store, clock).Map(_app);
         _app.Run(context => context.Response.WriteAsync(Admitted));
     }
 
