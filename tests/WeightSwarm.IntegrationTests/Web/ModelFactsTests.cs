@@ -23,7 +23,9 @@ public sealed class ModelFactsTests(BrowserFixture fixture) : IClassFixture<Brow
         await swarm.DonateAsync(0, "100MB");
         var lab = new LabUnderTest(swarm, hub);
         var first = await lab.ReleaseAsync((LabUnderTest.Weights, 50_000));
-        var edited = await lab.ReleaseAsync((LabUnderTest.Template, 20_000));
+        var edited = new HubRepository(Model, lab.Push((LabUnderTest.Template, 20_000)).Folder, Parent: first);
+        hub.Add(edited with { Id = first.Id });
+        (await lab.AddAsync()).Succeeded();
         await lab.WaitForMainAsync(swarm[0], edited);
         foreach (var command in new[] { "ls", "health" })
         {

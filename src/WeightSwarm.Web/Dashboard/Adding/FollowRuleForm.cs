@@ -21,7 +21,7 @@ internal static class FollowRuleForm
 
     /// <summary>Renders the fields with the current options, except those that a rejected form has edited.</summary>
     public static Html Render(FollowOptions current, FormValues typed) => Html.Of($"""
-        <p class="small">These fields are optional.</p>
+        <p class="small">The following fields are optional.</p>
         {_budget.Render(typed, FormatSize(current.BudgetBytes))}
         {_maxSize.Render(typed, FormatSize(current.MaxModelBytes))}
         {_minLikes.Render(typed, FormatCount(current.MinLikes))}
