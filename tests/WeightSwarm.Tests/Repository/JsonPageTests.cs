@@ -29,7 +29,7 @@ public class JsonPageTests
 
     [Fact]
     public void Page_ListsChoicesFromEveryLineOfAComment() =>
-        Assert.Matches(@"kind: \(added\|[^)]*\bleft\)", RepositoryFiles.Text(Page));
+        Assert.Matches(@"kind: \(added\|[^)]*\bleft\|[^)]*\btarget\)", RepositoryFiles.Text(Page));
 
     private static IEnumerable<DescriptorProto> ListNestedTypes(DescriptorProto type) => ListKeys(type)
         .Where(key => key.Field.Type == FieldType.Message).Select(key => key.Field.GetMessageType())

@@ -53,9 +53,9 @@ public static partial class NodeName
     [GeneratedRegex(@"^(?=[\p{L}\p{Nd}])(?: ?[-_.'\p{L}\p{Nd}-[\u115F\u1160\u3164\uFFA0]]\p{M}{0,3})+\z")]
     private static partial Regex Allowed();
 
-    // Eight or more base32 characters with digits in two places inside. "nas2backup" and "pi4nas2" must stay valid.
-    // Many ids look like words, so commands never let a name capture an id either.
-    [GeneratedRegex(@"\b(?=[A-Za-z2-7]{8,}\b)[A-Za-z]*(?:[2-7]+[A-Za-z]+){2}")]
+    // Eight or more base32 characters with a digit inside, unless they read as two words, as "nas2backup" does.
+    [GeneratedRegex(
+        @"\b(?=[a-z2-7]{8,}\b)(?!(?:[a-z]*[aeiouy][a-z]*[2-7]*){2}\b)[a-z]*[2-7]+[a-z]", RegexOptions.IgnoreCase)]
     private static partial Regex IdLike();
 
     [GeneratedRegex(@"\p{Zs}+")]
