@@ -72,7 +72,7 @@ public sealed class HistoryAndAlertPageTests(BrowserFixture fixture) : IClassFix
         await WaitForEventAsync(swarm, swarm[0], "lost", "has 0 of 3 copies in the network");
         await swarm[1].AskAsync("network", "leave", "--yes");
         await WaitForEventAsync(swarm, swarm[0], "left", "left the network");
-        await tab.NavigateAsync("/models");
+        await tab.PressAsync("Catalogue");
         await tab.PressAsync(Model);
         await tab.ExpectAsync("0 copies now, down from 1.");
         await tab.CheckLayoutAsync("copies-drop");
@@ -104,7 +104,7 @@ public sealed class HistoryAndAlertPageTests(BrowserFixture fixture) : IClassFix
         chat.Status = StatusCodes.Status404NotFound;
         await node.AskAsync("notify", "add", chat.Address);
         Assert.Equal(1, (await node.RunAsync("notify", "test")).ExitCode);
-        await tab.NavigateAsync("/settings");
+        await tab.PressAsync("Settings");
         await tab.ExpectAsync("the test message was not delivered (returned 404");
         await tab.CheckLayoutAsync("settings-failed-test");
 

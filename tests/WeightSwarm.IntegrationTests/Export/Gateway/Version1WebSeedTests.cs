@@ -64,8 +64,8 @@ public sealed class Version1WebSeedTests
         await File.WriteAllTextAsync($"{folder}.torrent", torrent, Encoding.Latin1);
         await using var aria2 = ExternalProgram.Start(
             "aria2c", "--no-conf", "--enable-dht=false", "--enable-dht6=false", "--interface=127.0.0.1",
-            "--disable-ipv6", "--no-proxy=127.0.0.1", "--seed-time=0", "--bt-stop-timeout=30", $"--dir={folder}",
-            $"{folder}.torrent");
+            "--disable-ipv6", "--no-proxy=127.0.0.1,localhost", "--async-dns=false", "--seed-time=0",
+            "--bt-stop-timeout=30", $"--dir={folder}", $"{folder}.torrent");
         await aria2.WaitForExitAsync();
     }
 }

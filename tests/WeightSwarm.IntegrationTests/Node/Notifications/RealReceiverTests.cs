@@ -28,7 +28,8 @@ public sealed class RealReceiverTests : IDisposable
     public async Task NtfyAndAMailServer_ShowTheTest_AProblem_AndItsEnd()
     {
         await using var ntfy = Start(
-            "ntfy", "serve", "--config", "/dev/null", "--listen-http", $"127.0.0.1:{_ntfyPort}");
+            "ntfy", "serve", "--config", "/dev/null", "--listen-http", $"127.0.0.1:{_ntfyPort}",
+            "--visitor-request-limit-exempt-hosts", "127.0.0.1");
         await using var mail = Start(
             "mailpit", "--smtp", $"127.0.0.1:{_smtpPort}", "--listen", $"127.0.0.1:{_inboxPort}",
             "--database", _work.At("mail.db"), "--disable-version-check", "--smtp-disable-rdns",
