@@ -356,7 +356,7 @@ public sealed class FollowPlan
         if (mayInherit || repository.Head?.InheritsLicence == true) return null;
         if (repository.Verdict?.Code == FollowCode.Licence) return repository.Verdict;
         return new(FollowCode.Licence, licence.Length == 0
-            ? "no recognised licence" : $"the rule does not accept the licence {licence}");
+            ? "no recognised licence" : $"the licence {licence} is not accepted by the rule");
     }
 
     private FollowVerdict? FindFilter(FollowedRepository repository)
