@@ -30,6 +30,7 @@ public sealed class LargeFileListTests(BrowserFixture fixture) : IClassFixture<B
         await tab.PressAsync("Sign in");
 
         await HeadlessNodeTests.LookUpAsync(tab, Model);
+        await tab.Page.WaitForLoadStateAsync();
         await Assertions.Expect(tab.Page.Locator(".picked")).ToContainTextAsync($"{repository.Paths.Count} selected");
         await tab.Page.Locator(".pick-filter").FillAsync("TEXT/79");
         await tab.Page.Locator(".pick-all").UncheckAsync();
