@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
-/// <summary>What a visitor finds and reads first on a published site, and a member on the dashboard.</summary>
+/// <summary>Tests search and the approval and origin notices, on a published site and the dashboard.</summary>
 public sealed class SiteFactsTests(BrowserFixture fixture) : IClassFixture<BrowserFixture>
 {
     private const string Wanted = "acme/Wizard-7B", Unrelated = "acme/small", Gone = "zeta/gone";
