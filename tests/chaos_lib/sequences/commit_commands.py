@@ -9,6 +9,11 @@ from .oracle import Oracle
 from .world import World, list_parts, read_health
 
 
+def list_revisions(machine: Machine) -> dict[str, str]:
+    """The commit that each model's name means, by the model's info-hash."""
+    return {row["info_hash_v2"]: row["revision"] for row in (machine.query("ls") or {}).get("models", [])}
+
+
 class CommitCommands:
     def __init__(self, world: World, oracle: Oracle) -> None:
         self._world = world
@@ -44,11 +49,12 @@ class CommitCommands:
 
     def add(self, machine: Machine, commit: Commit, run: Callable[[], Reply]) -> Reply:
         promises = self._oracle.promises
+        before = list_revisions(machine)
         reply = run()
         if reply.code != 0:
             return reply
         promises.added.add(commit)
-        if any(row["revision"] == commit.id for row in (machine.query("ls") or {}).get("models", [])):
+        if any(revision == commit.id and model not in before for model, revision in list_revisions(machine).items()):
             raise Violation(f"second model: {commit} changes one small file, but {machine.name} made it a model")
         promises.removed.discard(commit)
         self._oracle.read()
