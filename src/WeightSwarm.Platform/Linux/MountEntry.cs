@@ -8,6 +8,12 @@ namespace WeightSwarm.Platform.Linux;
 /// <param name="Type">The file system's type, such as ext4 or fuse.mergerfs.</param>
 public sealed partial record MountEntry(string Root, string Point, string Type)
 {
+    /// <summary>What is mounted, such as /dev/sdb1.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>The options of the mount and of its file system, separated by commas.</summary>
+    public string Options { get; init; } = "";
+
     /// <summary>Whether the mount is read-only although its file system is writable.</summary>
     public bool IsReadOnlyView { get; init; }
 
@@ -32,8 +38,11 @@ public sealed partial record MountEntry(string Root, string Point, string Type)
     public static MountEntry Parse(string line)
     {
         var fields = line.Split(' ');
-        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[Array.IndexOf(fields, "-") + 1])
+        var dash = Array.IndexOf(fields, "-");
+        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[dash + 1])
         {
+            Source = Unescape(fields[dash + 2]),
+            Options = $"{fields[5]},{fields[^1]}",
             IsReadOnlyView = fields[5].Split(',')[0] == "ro" && fields[^1].Split(',')[0] == "rw",
         };
     }

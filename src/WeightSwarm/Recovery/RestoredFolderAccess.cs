@@ -40,7 +40,7 @@ internal sealed class RestoredFolderAccess(CliSession session, ServiceInstaller 
         foreach (var folder in backup.OwnFolders.Where(Directory.Exists))
             try
             {
-                await service.GrantAsync([], [await _folders.ChooseVisibleAsync(folder)]);
+                await service.GrantAsync([], [_folders.ChooseVisible(folder)]);
             }
             catch (CommandException e)
             {

@@ -11,6 +11,7 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
 {
     private const string Fstab = "/etc/fstab";
     private const int AllRights = 0b111_111_111, GroupAll = 0b000_111_000, GroupReadWrite = 0b000_110_000;
+    private const int ReadWriteSearch = 0b111;
 
     // Options that affect file names or safe removal, and so must survive the remount.
     private static readonly string[] _keptOptions = ["iocharset", "codepage", "utf8", "shortname", "flush", "errors"];
@@ -29,44 +30,35 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
 
     private string[] Options { get; init; } = [];
 
-    private (string User, string Group, int Mode) Owner { get; init; }
+    private (uint User, uint Group, int Mode) Owner { get; init; }
 
-    /// <summary>Returns the volume of an existing folder; null if its file system supports ownership.</summary>
+    /// <summary>Returns the volume of a mount; null if its file system supports ownership.</summary>
     public static async Task<FatOrNtfsVolume?> FindAsync(
-        HostMachine machine, string folder, CancellationToken cancellation)
+        HostMachine machine, MountEntry? mount, CancellationToken cancellation)
     {
-        var path = machine.ResolvePath(folder);
-        if (await RunAsync("stat", "--file-system", "--format=%T", path) is not ("exfat" or "msdos" or "fuseblk"))
-            return null;
-        using var found = JsonDocument.Parse(
-            await RunAsync("findmnt", "--json", "--output", "TARGET,SOURCE,FSTYPE,OPTIONS", "--target", path));
-        var mount = found.RootElement.GetProperty("filesystems").EnumerateArray().Last();
-        var (point, device, type) = (Get("target"), Get("source"), Get("fstype"));
-        if (type == "fuseblk")
-            type = await ProbeAsync("TYPE") switch { "exfat" => "exfat-fuse", "ntfs" => "ntfs-3g", _ => "" };
-        if (type.Length == 0) return null;
-        var owner = (await RunAsync("stat", "--format=%u %g %a %U %G", machine.ResolvePath(point))).Split(' ');
-        var mode = Convert.ToInt32(owner[2], 8);
-        var rights = owner[3] == ServiceInstaller.User ? mode >> 6
-            : owner[4] == ServiceInstaller.User ? mode >> 3 : mode;
+        var type = mount?.Type switch
+        {
+            "exfat" or "vfat" or "msdos" => mount.Type,
+            "fuseblk" => await ProbeAsync("TYPE") switch { "exfat" => "exfat-fuse", "ntfs" => "ntfs-3g", _ => null },
+            _ => null,
+        };
+        if (type is null || Posix.Statx(machine.ResolvePath(mount!.Point)) is not { } root) return null;
+        // The service's user may not exist yet.
+        var service = machine.FindUser(ServiceInstaller.User) ?? UnixUser.Nobody;
         return new FatOrNtfsVolume(machine, cancellation)
         {
-            MountPoint = point,
+            MountPoint = mount.Point,
             Type = type,
-            IsWritable = (rights & 7) == 7,
-            Device = device,
+            IsWritable = service.HasPermission(machine.ResolvePath(mount.Point), ReadWriteSearch),
+            Device = mount.Source,
             Uuid = await ProbeAsync("UUID"),
-            Options = Get("options").Split(','),
-            Owner = (owner[0], owner[1], mode),
+            Options = mount.Options.Split(','),
+            Owner = (root.User, root.Group, root.Mode & AllRights),
         };
 
-        string Get(string name) => mount.GetProperty(name).GetString() ?? "";
-
-        Task<string> ProbeAsync(string tag) =>
-            RunAsync("blkid", "--probe", "--output", "value", "--match-tag", tag, Get("source"));
-
-        async Task<string> RunAsync(string program, params string[] arguments) =>
-            await machine.Run(program, arguments, cancellation) is { Code: 0 } result ? result.Output : "";
+        async Task<string> ProbeAsync(string tag) => await machine.Run(
+            "blkid", ["--probe", "--output", "value", "--match-tag", tag, mount!.Source], cancellation)
+            is { Code: 0 } result ? result.Output : "";
     }
 
     /// <summary>
@@ -77,8 +69,7 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
     public async Task ShareWithServiceAsync(uint serviceGroup)
     {
         var fileMode = FindFileMode();
-        var shared = FormatOptions(
-            serviceGroup.ToString(CultureInfo.InvariantCulture), Owner.Mode | GroupAll, fileMode | GroupReadWrite);
+        var shared = FormatOptions(serviceGroup, Owner.Mode | GroupAll, fileMode | GroupReadWrite);
         var fstab = machine.ResolvePath(Fstab);
         var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, cancellation) : "";
         CheckCanRemount(table, shared);
@@ -129,7 +120,7 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
 
     private static string FormatMask(int mode) => Convert.ToString(~mode & AllRights, 8).PadLeft(3, '0');
 
-    private string FormatOptions(string group, int folderMode, int fileMode) => string.Join(',',
+    private string FormatOptions(uint group, int folderMode, int fileMode) => string.Join(',',
     [
         $"uid={Owner.User}", $"gid={group}", $"dmask={FormatMask(folderMode)}", $"fmask={FormatMask(fileMode)}",
         .. Options.Where(option => _keptOptions.Contains(option.Split('=')[0])), "nosuid", "nodev", "X-mount.mkdir",

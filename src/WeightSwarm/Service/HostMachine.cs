@@ -31,12 +31,32 @@ internal sealed record HostMachine
     /// <summary>Looks up an account by name; null if there is none.</summary>
     public Func<string, UnixUser?> FindUser { get; init; } = _ => null;
 
+    /// <summary>Returns the mount that contains a real path; null if none is listed.</summary>
+    public Func<string, MountEntry?> FindMount { get; init; } = MountEntry.Find;
+
+    /// <summary>Returns the owner of an existing real path: the name, or the id if it has no account.</summary>
+    public Func<string, string> GetOwner { get; init; } = path =>
+    {
+        var owner = UnixUser.Find(FileOwner.GetUserId(path));
+        return owner.Name.Length > 0 ? owner.Name : $"{owner.Id}";
+    };
+
+    /// <summary>
+    /// Asks the kernel whether the service's user can read or write a path, which covers ACLs, parent folders and mount
+    /// options. Needs root.
+    /// </summary>
+    public Func<string, FileAccess, bool> ServiceCanAccess { get; init; } = (path, access) =>
+    {
+        using (UnixUserImpersonation.Become(GetUser(ServiceInstaller.User)))
+            return access == FileAccess.Write ? Posix.GetWriteError(path) is null : !FileAccessCheck.IsReadDenied(path);
+    };
+
     /// <summary>
     /// Creates a folder owned by the named user; pass null on a file system without owners. See
     /// <see cref="UserOwnedFolderCreator"/>.
     /// </summary>
-    public Action<string, string?> CreateFolder { get; init; } = (path, user) => UserOwnedFolderCreator.Create(
-        path, user is null ? null : UnixUser.Find(user) ?? throw new IOException($"there is no user '{user}'"));
+    public Action<string, string?> CreateFolder { get; init; } =
+        (path, user) => UserOwnedFolderCreator.Create(path, user is null ? null : GetUser(user));
 
     /// <summary>The machine that this process runs on.</summary>
     public static HostMachine Current { get; } = new()
@@ -86,6 +106,9 @@ internal sealed record HostMachine
         Path.TrimEndingDirectorySeparator(runtime) == Path.TrimEndingDirectorySeparator(program)
             ? null
             : Path.GetFullPath(Path.Combine(runtime, "..", "..", ".."));
+
+    private static UnixUser GetUser(string name) =>
+        UnixUser.Find(name) ?? throw new IOException($"there is no user '{name}'");
 
     private static async Task<ExternalProgramResult> RunProgramAsync(
         string program, IReadOnlyList<string> arguments, CancellationToken cancellation)

@@ -45,10 +45,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (File.Exists(machine.ResolvePath(path)))
             throw new CommandException(ErrorCode.NotAFolder, $"'{path}' is a file: specify a folder");
         var folder = path;
-        if (await GetOwnerAsync(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
+        if (GetOwner(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
             folder = Path.Combine(path, ServiceSandbox.Subfolder);
-        var owner = await GetOwnerAsync(folder);
-        var volume = await FatOrNtfsVolume.FindAsync(machine, FindNearestFolder(folder), cancellation);
+        var owner = GetOwner(folder);
+        var mount = machine.FindMount(machine.FindRealPath(folder) ?? folder);
+        var volume = await FatOrNtfsVolume.FindAsync(machine, mount, cancellation);
         if (owner is not (null or ServiceInstaller.User) && volume is null)
         {
             if (IsDonation(folder))
@@ -60,7 +61,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
         return new FolderWriteGrant(
-            folder, owner is not null, SystemdFolderAccessDropIn.FormatWritable(await GetPathToGrantAsync(folder)))
+            folder, owner is not null, SystemdFolderAccessDropIn.FormatWritable(GetPathToGrant(folder, mount)))
         {
             Volume = volume,
             Acls = _acls.FindToReach(volume?.MountPoint ?? folder),
@@ -79,7 +80,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (!folder.Exists) CreateFolder(folder);
         // Found again, because the service's user may have been created since.
         AddAcls(_acls.FindToReach(folder.Path));
-        if (!ServicePathRules.IsHome(folder.Path) && !await TestAccessAsync("-w", folder.Path))
+        if (!ServicePathRules.IsHome(folder.Path) && !CanAccess(folder.Path, FileAccess.Write))
         {
             if (!folder.Exists) await machine.Run("rmdir", [machine.ResolvePath(folder.Path)], cancellation);
             throw new CommandException(ErrorCode.FolderOutOfReach,
@@ -94,13 +95,14 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// the service. Files there that are not world-readable stay unreadable. Changes nothing.
     /// </summary>
     /// <exception cref="CommandException">The path does not exist.</exception>
-    public async Task<FolderReadGrant> ChooseVisibleAsync(string path)
+    public FolderReadGrant ChooseVisible(string path)
     {
         var real = GetExistingRealPath(path);
-        if (await FindUnreadableAsync(real) is { } unreadable)
+        var targets = ListTree(real).Select(machine.FindRealPath).OfType<string>().ToList();
+        if (targets.Find(target => !IsWorldReadable(target)) is { } unreadable)
             log($"'{unreadable}' is not world-readable, so the service may be unable to read it; run `add` or " +
                 "`adopt` with sudo to give the service access to the model files");
-        string[] visible = [path, real, .. await FindLinkedFoldersAsync(real)];
+        string[] visible = [path, real, .. FindLinkedFolders(real, targets)];
         return new FolderReadGrant(
             path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToReach(real));
     }
@@ -137,10 +139,10 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// service's sandbox.
     /// </summary>
     /// <exception cref="CommandException">The folder cannot be made readable.</exception>
-    public async Task<IEnumerable<string>> GrantReadAsync(FolderReadGrant folder)
+    public IEnumerable<string> GrantRead(FolderReadGrant folder)
     {
         AddAcls(folder.Acls);
-        if (folder.Binds.Count == 0 && !await TestAccessAsync("-r", folder.Path))
+        if (folder.Binds.Count == 0 && !CanAccess(folder.Path, FileAccess.Read))
             throw new CommandException(ErrorCode.NotReadable,
                 $"the service's user '{ServiceInstaller.User}' cannot read '{folder.Path}': grant access with `sudo " +
                 $"chmod -R o+rX {ShellQuoting.Quote(folder.Path)}`, and 'chmod o+x' any parent folder that denies it");
@@ -153,12 +155,12 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// subfolder would keep the disk busy after the user unmounts it. File permissions still limit what the service can
     /// write.
     /// </summary>
-    private async Task<string> GetPathToGrantAsync(string folder)
-    {
-        if (ServicePathRules.IsHome(folder)) return folder;
-        var mount = await StatAsync("%m", FindNearestFolder(folder));
-        return mount.Length == 0 || ServicePathRules.GetWriteRejection(mount) is not null ? folder : mount;
-    }
+    private static string GetPathToGrant(string folder, MountEntry? mount) =>
+        ServicePathRules.IsHome(folder) || mount is null || ServicePathRules.GetWriteRejection(mount.Point) is not null
+            ? folder : mount.Point;
+
+    private bool CanAccess(string path, FileAccess access) =>
+        machine.ServiceCanAccess(machine.ResolvePath(path), access);
 
     private string GetExistingRealPath(string path) =>
         Path.Exists(machine.ResolvePath(path)) && machine.FindRealPath(path) is { } real ? real
@@ -199,17 +201,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         }
     }
 
-    /// <summary>Returns the first file or folder that is not world-readable.</summary>
-    private async Task<string?> FindUnreadableAsync(string path)
-    {
-        var found = await machine.Run("find",
-            ["-L", machine.ResolvePath(path), "-type", "f", "!", "-perm", "-o=r", "-print", "-quit",
-                "-o", "-type", "d", "!", "-perm", "-o=rx", "-print", "-quit"], cancellation);
-        return found.Output.Split('\n').FirstOrDefault(line => line.StartsWith('/'));
-    }
-
-    private string FindNearestFolder(string path) => SymlinkPathResolver.ListParents(path).Prepend(path)
-        .FirstOrDefault(folder => Directory.Exists(machine.ResolvePath(folder)), "/");
+    private bool IsWorldReadable(string real) => UnixUser.Nobody.HasPermission(machine.ResolvePath(real),
+        Directory.Exists(machine.ResolvePath(real)) ? PosixAcl.Read | PosixAcl.Search : PosixAcl.Read);
 
     private void AddAcls(IReadOnlyList<ServiceAcl> entries)
     {
@@ -222,30 +215,23 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     private bool IsDonation(string folder) => DonationStructure.IsDonation(machine.ResolvePath(folder));
 
     /// <summary>Returns the name of the user who owns a folder, or null if it does not exist.</summary>
-    private async Task<string?> GetOwnerAsync(string folder) =>
-        Directory.Exists(machine.ResolvePath(folder)) ? await StatAsync("%U", folder) : null;
+    private string? GetOwner(string folder) =>
+        Directory.Exists(machine.ResolvePath(folder)) && machine.FindRealPath(folder) is { } real
+            ? machine.GetOwner(machine.ResolvePath(real)) : null;
 
-    private async Task<string> StatAsync(string format, string path) =>
-        (await machine.Run("stat", ["--dereference", $"--format={format}", machine.ResolvePath(path)], cancellation))
-            .Output;
+    /// <summary>Lists a path and all that it contains, without following links.</summary>
+    private IEnumerable<string> ListTree(string path) =>
+        new DirectoryInfo(machine.ResolvePath(path)) is { Exists: true, LinkTarget: null } folder
+            ? folder.EnumerateFileSystemInfos().SelectMany(entry => ListTree(Path.Combine(path, entry.Name)))
+                .Prepend(path)
+            : [path];
 
-    /// <summary>
-    /// Whether the service's user can read (<c>-r</c>) or write (<c>-w</c>) a path, according to test(1).
-    /// </summary>
-    private async Task<bool> TestAccessAsync(string flag, string path) => (await machine.Run("setpriv",
-        [$"--reuid={ServiceInstaller.User}", $"--regid={ServiceInstaller.User}", "--clear-groups",
-            "test", flag, machine.ResolvePath(path)], cancellation)).Code == 0;
-
-    /// <summary>Finds the blob folders of model caches that symbolic links under the path point into.</summary>
-    private async Task<IReadOnlyList<string>> FindLinkedFoldersAsync(string path)
+    /// <summary>Finds the blob folders of model caches that contain the targets of a folder's links.</summary>
+    private static IEnumerable<string> FindLinkedFolders(string folder, IEnumerable<string> targets)
     {
-        var links = await machine.Run("find",
-            [machine.ResolvePath(path), "-type", "l", "-exec", "readlink", "--canonicalize-existing", "{}", "+"],
-            cancellation);
-        var folders = links.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Where(target => ServicePathRules.IsHome(target) && !Paths.IsWithin(target, path))
+        var linked = targets.Where(target => ServicePathRules.IsHome(target) && !Paths.IsWithin(target, folder))
             .Where(target => target.Split('/') is [.., "blobs", _] or [.., "blobs", { Length: 2 }, _])
             .Select(target => Path.GetDirectoryName(target)!).Distinct().ToArray();
-        return [.. folders.Where(f => !folders.Any(other => other != f && Paths.IsWithin(f, other)))];
+        return linked.Where(f => !linked.Any(other => other != f && Paths.IsWithin(f, other)));
     }
 }

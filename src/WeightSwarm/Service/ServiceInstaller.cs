@@ -62,9 +62,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         var chosen = new List<FolderWriteGrant>();
         foreach (var path in writable) chosen.Add(await _folders.ChooseAsync(path));
         await PrepareAccountAsync();
-        var reads = new List<FolderReadGrant>();
-        foreach (var path in readable) reads.Add(await _folders.ChooseVisibleAsync(path));
-        await WriteGrantsAsync(chosen, reads);
+        await WriteGrantsAsync(chosen, [.. readable.Select(_folders.ChooseVisible)]);
         _program.Copy();
         await WriteUnitAsync();
         await RunSystemctlAsync("daemon-reload");
@@ -166,8 +164,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
             await _folders.CreateAsync(folder);
             grants.Add(folder.Line);
         }
-        foreach (var folder in readable)
-            foreach (var line in await _folders.GrantReadAsync(folder)) grants.Add(line);
+        foreach (var line in readable.SelectMany(_folders.GrantRead)) grants.Add(line);
         if (!grants.IsEmpty)
             WorldReadableFileWriter.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
     }

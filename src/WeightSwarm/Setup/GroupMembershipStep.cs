@@ -13,15 +13,15 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
     private bool IsService => session.DaemonFolder == StateFolder.SystemPath;
 
     /// <exception cref="CommandException">The value of <c>--user</c> cannot be given access.</exception>
-    public async Task ValidateAsync(string? user)
+    public void Validate(string? user)
     {
         if (user is null or SetupOptions.None) return;
         if (!IsService)
             throw CommandException.Usage(
                 $"--user applies only to the system service, not to the daemon for {session.DaemonFolder}");
-        var groups = await ListGroupsAsync(user) ?? throw new CommandException(
+        var account = machine.FindUser(user) ?? throw new CommandException(
             ErrorCode.NoSuchUser, $"there is no user '{user}' on this machine: check --user");
-        if (!machine.IsRoot && !groups.Contains(Group))
+        if (!machine.IsRoot && !IsMember(account))
             throw new CommandException(
                 ErrorCode.NeedsRoot,
                 $"giving a user access requires root: run `sudo weightswarm setup --user {ShellQuoting.Quote(user)}`");
@@ -35,8 +35,8 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
     {
         var user = named ?? (machine.IsRoot ? session.Terminal.Environment("SUDO_USER") : null);
         if (!IsService || user is null or "" or "root" or SetupOptions.None) return null;
-        if (await ListGroupsAsync(user) is not { } groups) return null;
-        if (groups.Contains(Group)) return user;
+        if (machine.FindUser(user) is not { } account) return null;
+        if (IsMember(account)) return user;
         if (named is null && !await ConfirmAsync(user)) return null;
         // Unlike usermod, gpasswd also takes accounts from a directory service.
         var result = await machine.Run("gpasswd", ["--add", user, Group], session.Cancellation);
@@ -51,8 +51,6 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
             && await prompt.ConfirmAsync($"Let {user} control the node without sudo?", fallback: true);
     }
 
-    /// <summary>Returns a user's groups in the account database; null if there is no such user.</summary>
-    private async Task<string[]?> ListGroupsAsync(string user) =>
-        await machine.Run("id", ["--groups", "--name", "--", user], session.Cancellation) is { Code: 0 } result
-            ? result.Output.Split(' ') : null;
+    private bool IsMember(UnixUser user) =>
+        machine.FindUser(StateFolder.SystemUser) is { } service && user.Groups.Contains(service.Groups[0]);
 }

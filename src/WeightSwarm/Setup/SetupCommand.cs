@@ -88,7 +88,7 @@ internal static class SetupCommand
         var prompt = new SetupPrompt(session, options.Yes);
         var membership = new GroupMembershipStep(session, machine, prompt);
         DiskSpaceDonationStep.Validate(options);
-        await membership.ValidateAsync(options.User);
+        membership.Validate(options.User);
         session.AfterInterrupt = SetupPrompt.AfterInterrupt;
         var status = await GetStatusAsync(session);
         if (await new RecoveryStep(session, prompt).RunAsync(options, status))

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Tests.Cli;
 
@@ -17,6 +18,9 @@ internal sealed class FakeMachine : IDisposable
             ProgramFolder = program,
             Run = RunAsync,
             CreateFolder = (path, user) => Runs.Add($"create for {user}: {path[Root.Length..]}"),
+            FindMount = _ => Mount,
+            GetOwner = path => Owners.GetValueOrDefault(path[Root.Length..], "root"),
+            ServiceCanAccess = (_, _) => true,
         };
     }
 
@@ -29,6 +33,12 @@ internal sealed class FakeMachine : IDisposable
 
     /// <summary>Program results by command-line prefix. Programs without an entry succeed.</summary>
     public Dictionary<string, ExternalProgramResult> Results { get; } = [];
+
+    /// <summary>The mount that contains every path.</summary>
+    public MountEntry Mount { get; set; } = new("/", "/", "ext4");
+
+    /// <summary>The owners of the folders that do not belong to root.</summary>
+    public Dictionary<string, string> Owners { get; } = [];
 
     /// <summary>Returns a machine that has no files and cannot run programs.</summary>
     public static HostMachine CreateEmpty() => new()

@@ -28,8 +28,8 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime
         Create(SystemdServiceUnit.PackagedPath, "");
         Directory.CreateDirectory(At(Disk));
         File.SetUnixFileMode(At("/media/ann"), Private);
-        _machine.Results["stat --dereference --format=%U"] = new(0, "ann");
-        _machine.Results["stat --dereference --format=%m"] = new(0, Disk);
+        _machine.Owners[Disk] = "ann";
+        _machine.Mount = new("/", Disk, "ext4");
     }
 
     public async ValueTask DisposeAsync()
@@ -61,7 +61,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime
         var result = await RunAsync(answers, "donate", "1GB", Disk);
         Assert.Equal(1, result.Code);
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
-        Assert.All(_machine.Runs, line => Assert.StartsWith("stat ", line, StringComparison.Ordinal));
+        Assert.Empty(_machine.Runs);
         Assert.False(_service.CanSearch(At("/media/ann")));
     }
 
@@ -101,26 +101,29 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime
         UseExfat("# no line break at the end");
         var result = await RunAsync(null, "donate", "1GB", Disk, "--yes");
         Assert.True(result.Code == 0, result.Error);
-        const string Options = "uid=1000,gid=4320,dmask=002,fmask=117,iocharset=utf8,nosuid,nodev,X-mount.mkdir";
-        Assert.Contains($"mount -t exfat -o {Options} /dev/sdb1 {Disk}", _machine.Runs);
+        var options =
+            $"uid={FileOwner.CurrentUserId},gid=4320,dmask=002,fmask=117,iocharset=utf8,nosuid,nodev,X-mount.mkdir";
+        Assert.Contains($"mount -t exfat -o {options} /dev/sdb1 {Disk}", _machine.Runs);
         var table = File.ReadAllLines(At("/etc/fstab"));
         Assert.Equal("# no line break at the end", table[0]);
-        Assert.StartsWith($@"UUID=AB-CD /media/ann/my\040disk exfat {Options},", table[^1], StringComparison.Ordinal);
+        Assert.StartsWith($@"UUID=AB-CD /media/ann/my\040disk exfat {options},", table[^1], StringComparison.Ordinal);
         Assert.Contains(",nofail", table[^1], StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("UUID=AB-CD /mnt/x exfat defaults 0 0\n", "none", "give it the options uid=1000,gid=4320")]
+    [InlineData("UUID=AB-CD /mnt/x exfat defaults 0 0\n", "none", "give it the options uid=UID,gid=4320")]
     [InlineData("", "umount", "close the programs")]
-    [InlineData("", "mount -t exfat -o uid=1000,gid=4320", "its previous mount was restored")]
+    [InlineData("", "mount -t exfat -o uid=UID,gid=4320", "its previous mount was restored")]
     public async Task Donate_OnExfatThatCannotBeRemounted_LeavesFstabAlone(string table, string fails, string message)
     {
         UseExfat(table);
-        _machine.Results[fails] = new(32, "failed");
+        _machine.Results[Fill(fails)] = new(32, "failed");
         var result = await RunAsync(null, "donate", "1GB", Disk, "--yes");
-        Assert.Contains(message, result.Error, StringComparison.Ordinal);
+        Assert.Contains(Fill(message), result.Error, StringComparison.Ordinal);
         Assert.Equal(table, File.ReadAllText(At("/etc/fstab")));
         Assert.DoesNotContain(Restart, _machine.Runs);
+
+        static string Fill(string text) => text.Replace("UID", $"{FileOwner.CurrentUserId}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -255,13 +258,10 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime
     {
         FailUntilRestart("not-writable", new DonationsReply());
         File.WriteAllText(Create("/etc/fstab"), table);
-        _machine.Results["stat --file-system"] = new(0, "exfat");
-        _machine.Results["stat --format=%u"] = new(0, "1000 1000 755 ann ann");
+        File.SetUnixFileMode(At(Disk), (UnixFileMode)0b111_101_101);
         _machine.Results["blkid"] = new(0, "AB-CD");
-        _machine.Results["findmnt"] = new(0, $$"""
-            {"filesystems": [{"target": "{{Disk}}", "source": "/dev/sdb1", "fstype": "exfat",
-              "options": "rw,uid=1000,fmask=0177,iocharset=utf8"}]}
-            """);
+        _machine.Mount = MountEntry.Parse(
+            @"61 25 8:17 / /media/ann/my\040disk rw,relatime shared:5 - exfat /dev/sdb1 rw,fmask=0177,iocharset=utf8");
     }
 
     private Task<CliResult> RunSetupAsync(string? answers, params string[] options)

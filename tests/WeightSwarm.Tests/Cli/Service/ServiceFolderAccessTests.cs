@@ -20,6 +20,15 @@ public class ServiceFolderAccessTests
     }
 
     [Fact]
+    public async Task Folder_OnAFusePool_IsNotTakenForADiskWithoutOwners()
+    {
+        using var machine = CreateMachineWithFolder("/mnt/pool", "root", mount: "/mnt/pool");
+        machine.Mount = machine.Mount with { Type = "fuse.mergerfs" };
+        Assert.Equal(0, (await Install(machine, "--folder", "/mnt/pool")).Code);
+        Assert.Contains("create for weightswarm: /mnt/pool/weightswarm", machine.Runs);
+    }
+
+    [Fact]
     public async Task Folder_OnRootVolume_IsGrantedWithoutTheVolume()
     {
         using var machine = CreateMachineWithFolder("/srv/data", "root", mount: "/");
@@ -42,15 +51,15 @@ public class ServiceFolderAccessTests
         var result = await Install(machine, "--folder", "/mnt/disk2");
         Assert.Equal(5, result.Code);
         Assert.Contains("'/mnt/disk2/weightswarm', but it belongs to 'ann'", result.Error, StringComparison.Ordinal);
-        Assert.All(machine.Runs, line => Assert.StartsWith("stat ", line, StringComparison.Ordinal));
+        Assert.Empty(machine.Runs);
     }
 
     [Fact]
     public async Task Folder_InaccessibleToTheService_IsRejectedAndCleanedUp()
     {
         using var machine = CreateMachineWithFolder("/media/ann/disk", "ann", mount: "/media/ann/disk");
-        machine.Results["setpriv"] = new ExternalProgramResult(1, "");
-        var result = await Install(machine, "--folder", "/media/ann/disk");
+        var result = await new CliRun { Machine = machine.Machine with { ServiceCanAccess = (_, _) => false } }
+            .RunAsync(["service", "install", "--folder", "/media/ann/disk"]);
         Assert.Equal(5, result.Code);
         Assert.Contains("cannot reach '/media/ann/disk/weightswarm'", result.Error, StringComparison.Ordinal);
         Assert.Equal("rmdir /media/ann/disk/weightswarm", machine.Runs[^1]);
@@ -96,15 +105,16 @@ public class ServiceFolderAccessTests
     public async Task Read_HubCache_AlsoGrantsLinkTargets()
     {
         const string model = "/home/ann/.cache/huggingface/hub/models--org--m";
-        using var machine = new FakeMachine
+        using var machine = new FakeMachine();
+        var snapshot = Directory.CreateDirectory($"{machine.Root}{model}/snapshots/1/sub").FullName;
+        File.CreateSymbolicLink($"{snapshot}/dangling", "nothing");
+        Directory.CreateSymbolicLink($"{snapshot}/loop", "..");
+        foreach (var target in (string[])[$"{model}/blobs/aa", $"{model}/blobs/bb", "/srv/shared/cc", "/home/ann/dd"])
         {
-            Results =
-            {
-                [$"find {model}/snapshots/1 -type l"] =
-                    new(0, $"{model}/blobs/aa\n{model}/blobs/bb\n/srv/shared/cc\n/home/ann/dd"),
-            },
-        };
-        Directory.CreateDirectory($"{machine.Root}{model}/snapshots/1");
+            Directory.CreateDirectory(Path.GetDirectoryName(machine.Root + target)!);
+            File.WriteAllText(machine.Root + target, "data");
+            File.CreateSymbolicLink($"{snapshot}/{Path.GetFileName(target)}", machine.Root + target);
+        }
         Assert.Equal(0, (await Install(machine, "--read", $"{model}/snapshots/1")).Code);
         Assert.Equal(
         [
@@ -121,15 +131,7 @@ public class ServiceFolderAccessTests
 
     private static FakeMachine CreateMachineWithFolder(string path, string owner, string mount)
     {
-        var machine = new FakeMachine
-        {
-            Results =
-            {
-                [$"stat --dereference --format=%U {path}"] = new(0, owner),
-                ["stat --dereference --format=%U"] = new(0, "root"),
-                ["stat --dereference --format=%m"] = new(0, mount),
-            },
-        };
+        var machine = new FakeMachine { Mount = new("/", mount, "ext4"), Owners = { [path] = owner } };
         Directory.CreateDirectory(machine.Root + path);
         return machine;
     }

@@ -15,8 +15,6 @@ public class ServiceTests
         Assert.True(result.Code == 0, result.Error);
         Assert.Equal(
         [
-            "stat --file-system --format=%T /",
-            "stat --dereference --format=%m /",
             "getent passwd weightswarm",
             "getent group weightswarm",
             "groupadd --system weightswarm",
@@ -26,7 +24,6 @@ public class ServiceTests
             "chgrp weightswarm /etc/weightswarm/weightswarm.toml",
             "chmod g=r,o= /etc/weightswarm/weightswarm.toml",
             "create for weightswarm: /mnt/disk one",
-            "setpriv --reuid=weightswarm --regid=weightswarm --clear-groups test -w /mnt/disk one",
             "systemctl daemon-reload",
             "systemctl enable weightswarm.service",
             "systemctl restart weightswarm.service",
