@@ -20,6 +20,8 @@ internal static class ProgressDisplay
             ColorSystem = colour ? ColorSystemSupport.Standard : ColorSystemSupport.NoColors,
             Interactive = InteractionSupport.Yes,
             Out = new AnsiConsoleOutput(terminal.Error),
+            // The enrichers would override these settings under variables such as GITHUB_ACTIONS.
+            Enrichment = { UseDefaultEnrichers = false },
         });
         console.Profile.Width = terminal.Columns;
         return console.Progress().AutoClear(true).Columns(SelectColumns(terminal.Columns))
@@ -32,7 +34,8 @@ internal static class ProgressDisplay
 
     private static ProgressCallback CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
-        task.Description = PlainText.ToPrintable(phase);
+        // On a dumb terminal, the library prints the description itself, as markup.
+        task.Description = Markup.Escape(PlainText.ToPrintable(phase));
         task.MaxValue = Math.Max(1, total);
         task.Value = done;
     };
@@ -44,7 +47,7 @@ internal static class ProgressDisplay
     private sealed class PhaseColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text(task.Description);
+            new Markup(task.Description);
     }
 
     /// <summary>The percentage, bytes, rate and remaining time; empty while the total is unknown.</summary>

@@ -178,6 +178,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
             ColorSystem = ColorSystemSupport.Standard,
             Interactive = InteractionSupport.No,
             Out = new AnsiConsoleOutput(writer),
+            Enrichment = { UseDefaultEnrichers = false },
         });
         // Disable the console's own wrapping; text arrives already wrapped.
         console.Profile.Width = short.MaxValue;

@@ -25,7 +25,11 @@ public class ProgressDisplayTests
         Assert.DoesNotContain('%', shown);
     }
 
-    private static async Task<string> ShowAsync(int width, ulong done, ulong total)
+    [Fact]
+    public async Task DumbTerminal_ShowsBracketsAsText() => Assert.Contains(
+        Phase, await ShowAsync(200, 1, 2, term: "dumb"), StringComparison.Ordinal);
+
+    private static async Task<string> ShowAsync(int width, ulong done, ulong total, string? term = null)
     {
         using var error = new StringWriter();
         var synchronised = TextWriter.Synchronized(error);
@@ -35,7 +39,7 @@ public class ProgressDisplayTests
             Error = synchronised,
             ErrorIsTerminal = true,
             Width = () => width,
-            Environment = name => name == "NO_COLOR" ? "1" : null,
+            Environment = name => name switch { "NO_COLOR" => "1", "TERM" => term, _ => null },
             Clock = TimeProvider.System,
         };
         await ProgressDisplay.ShowAsync(terminal, report =>
