@@ -19,11 +19,13 @@ runtime = "runc"
 cgroup_manager = "cgroupfs"
 events_logger = "none"
 END
-  # Health checks are run by the tests, not by timers of this machine's systemd.
+  # Health checks are run by the tests, not by timers of this machine's systemd. The default storage driver does not
+  # work on overlayfs, which is what a job's container has.
   cat >"$scratch/bin/podman" <<END
 #!/bin/sh
 export CONTAINERS_CONF=$scratch/containers.conf DISABLE_HC_SYSTEMD=true
-exec nsenter --net=$network $(type -P podman) --root $scratch/storage --runroot $scratch/run --tmpdir $scratch/tmp "\$@"
+exec nsenter --net=$network $(type -P podman) --root $scratch/storage --runroot $scratch/run --tmpdir $scratch/tmp \\
+  --storage-driver vfs "\$@"
 END
   chmod +x "$scratch/bin/podman"
 }
@@ -38,5 +40,4 @@ clean_up_podman() {
     if [ "$1" -ne 0 ]; then say "-- the log of the container $name"; podman logs --tail 30 "$name" >&2 || true; fi
     podman rm --force --time 0 "$name" >/dev/null || true
   done
-  umount "$scratch/storage/overlay" 2>/dev/null || true
 }

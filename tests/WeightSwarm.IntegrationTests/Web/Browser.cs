@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Microsoft.Playwright;
 using WeightSwarm.Tests.Support;
@@ -20,9 +21,13 @@ internal sealed class Browser : IAsyncDisposable
         // The default of five seconds is too short on a busy machine.
         Assertions.SetDefaultExpectTimeout(60_000);
         var driver = await Playwright.CreateAsync();
+        var environment = new ProcessStartInfo().Environment.ToDictionary(pair => pair.Key, pair => pair.Value ?? "");
+        // Without a UTF-8 locale, Chromium never finishes the download of a file whose name is not ASCII.
+        environment["LC_ALL"] = "C.UTF-8";
         return new Browser(driver, await driver.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
         {
             ExecutablePath = Program,
+            Env = environment,
             Args =
             [
                 "--no-first-run", "--disable-background-networking", "--disable-component-update",
