@@ -41,7 +41,7 @@ start_debian() {
   base=$(download_debian "$release" "debian-$release" --include=systemd-sysv,dbus,login) || exit
   prepare_machine
   cp --archive --reflink=auto "$base" "$machine/root"
-  cp "$@" "$machine/root/opt/"
+  [ $# -eq 0 ] || cp "$@" "$machine/root/opt/"
   cp /etc/resolv.conf "$machine/root/etc/"
   chroot "$machine/root" apt-get --quiet --quiet update
   set -- "${@##*/}"

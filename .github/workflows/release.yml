@@ -1,4 +1,5 @@
-# A tag drafts a release. A manual run rehearses one: it does everything else, and shows the release notes.
+# A tag drafts a release if the packages build and install. The draft's notes list the result of every other test.
+# A manual run rehearses one: it does everything else, and shows the release notes.
 name: Release
 on:
   push:
@@ -43,8 +44,8 @@ jobs:
     needs: build
     strategy:
       fail-fast: false
-      matrix: ${{ fromJSON(needs.build.outputs.stages) }}
-    continue-on-error: ${{ matrix.advisory }}
+      matrix:
+        stage: ${{ fromJSON(needs.build.outputs.stages) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
@@ -63,7 +64,7 @@ jobs:
           name: release
           path: out/release
       - run: .ci/release check "$STAGE"
-        # A step's timeout is a failure, which an advisory stage may have. A job's timeout cancels the job.
+        # Shorter than the job's timeout, so that the logs are still uploaded.
         timeout-minutes: 100
         env:
           STAGE: ${{ matrix.stage }}
@@ -74,8 +75,16 @@ jobs:
           path: out/test-results
           if-no-files-found: ignore
           overwrite: true
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: result-${{ matrix.stage }}
+          path: out/release-results
+          if-no-files-found: ignore
+          overwrite: true
   draft:
-    needs: [ci, check]
+    needs: [build, ci, check]
+    if: ${{ !cancelled() && needs.build.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -90,6 +99,14 @@ jobs:
         with:
           name: release
           path: out/release
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: result-*
+          merge-multiple: true
+          path: out/release-results
+      - run: mkdir -p out/release-results && echo "$RESULT" >out/release-results/ci
+        env:
+          RESULT: ${{ needs.ci.result }}
       - run: .ci/release notes "$REPOSITORY" >>"$GITHUB_STEP_SUMMARY"
       - if: github.event_name == 'push'
         run: .ci/release draft "$REPOSITORY"

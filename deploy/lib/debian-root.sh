@@ -10,9 +10,16 @@ debian_mirror() {
 # debian_sources RELEASE: apt sources for that release and its security updates, on the mirrors that this machine uses.
 # Prints nothing if it uses none; mmdebstrap then uses Debian's own mirrors.
 debian_sources() {
+  # Debian 11 is only for tests. Mirrors no longer have all of its updates, and will drop it for the archive.
+  if [ "$1" = bullseye ]; then
+    local mirror
+    mirror=$(debian_mirror Debian)
+    curl --fail --silent --location --head --retry 3 --output /dev/null "${mirror}dists/$1/Release" ||
+      mirror=http://archive.debian.org/debian/
+    echo "deb $mirror $1 main"
+    return
+  fi
   debian_mirror Debian | sed "s/.*/deb & $1 main/"
-  # Debian 11 is only for tests, and mirrors no longer have all of its updates.
-  [ "$1" != bullseye ] || return 0
   debian_mirror Debian-Security | sed "s/.*/deb & $1-security main/"
 }
 
@@ -21,7 +28,7 @@ bootstrap_debian() {
   local release=$1 target=$2 sources log; shift 2
   mapfile -t sources < <(debian_sources "$release")
   log=$(mmdebstrap "$@" "$release" "$target" "${sources[@]}" 2>&1 </dev/null) ||
-    { tail -n 20 <<<"$log" >&2; fail "mmdebstrap could not download Debian $release"; }
+    { tail -n 20 <<<"$log" >&2; fail "mmdebstrap could not set up Debian $release"; }
 }
 
 # extract_debian RELEASE FOLDER ARCHITECTURE PACKAGE...: unpacks packages and their dependencies into a new folder. No

@@ -221,7 +221,8 @@ make_release() {
       mv "$file" "$folder.new/"
     done
   done
-  (cd "$folder.new" && sha256sum weightswarm* >SHA256SUMS)
+  cp "$root/deploy/compose.yaml" "$folder.new/"
+  (cd "$folder.new" && sha256sum compose.yaml weightswarm* >SHA256SUMS)
   mv "$folder.new" "$folder"
   result=$folder
   report "publish all of its files"

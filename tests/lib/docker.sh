@@ -5,11 +5,11 @@ declare -A docker_hosts=()
 
 # Installs Debian 13 with Docker and a NAS's other programs, once, and creates the router between the hosts.
 prepare_docker() {
-  docker_root=$build_cache/docker-trixie
+  docker_root=$build_cache/docker-host-trixie
   if [ ! -d "$docker_root" ]; then
     rm -rf --one-file-system "$docker_root.new"
     with_progress 'Downloading Docker' bootstrap_debian trixie "$docker_root.new" --variant=apt \
-      --include=docker.io,docker-cli,docker-compose,iptables,iproute2,procps,mergerfs,zfs-fuse,ntfy
+      --include=docker.io,docker-cli,docker-compose,iptables,iproute2,procps,curl,mergerfs,zfs-fuse,ntfy
     mv "$docker_root.new" "$docker_root"
   fi
   create_closed_network
@@ -48,7 +48,7 @@ boot_docker_host() {
   rmdir /sys/fs/cgroup/{,*/}docker 2>/dev/null
 }
 
-# start_docker_host NAME SUBNET IMAGE: starts a host with the address SUBNET.2 in $network, and loads the image.
+# start_docker_host NAME SUBNET: starts a host with the address SUBNET.2 in $network.
 start_docker_host() {
   create_closed_network
   ip -n "$router" link add "$1" up type veth peer name wan netns "$namespace"
@@ -60,7 +60,6 @@ start_docker_host() {
     >"$scratch/$1.log" 2>&1 &
   docker_hosts[$1]=$!
   eventually 120 grep 'API listen' "$scratch/$1.log"
-  on "$1" 'docker load --quiet' <"$3" >/dev/null
 }
 
 # on HOST COMMAND: runs a shell command in that host's /srv.

@@ -1,13 +1,9 @@
-# The stages of tests/run --long, which a release must pass. Source it after test-builds.sh.
+# The stages of tests/run --long, whose results the release notes list. Source it after test-builds.sh.
 # shellcheck shell=bash disable=SC2154
 
 # Stages without a function here are the script tests/packaging/STAGE.
 release_stages=(simulations daemons clients loaders comparison chaos defaults service packages debian readme
-  container nas archive arm64 toolchain kernels source)
-
-# The workflow only reports these, because they depend on the runner's speed or on other projects' newest releases.
-# shellcheck disable=SC2034
-advisory_stages=(comparison toolchain)
+  container nas install archive arm64 toolchain kernels source)
 
 # The stages that run a test project, which the others need not wait for.
 declare -A stage_projects=(
@@ -57,14 +53,19 @@ stage_toolchain() { run_script toolchain; }
 stage_source() { run_script packaging/source; }
 stage_arm64() { run_script packaging/arm64 --only-arm64; }
 
-# run_release_check [STAGE...]: runs those stages, or all. A failed stage does not stop the others.
-run_release_check() {
-  local stage projects
-  [ $# -gt 0 ] || set -- "${release_stages[@]}"
+require_stages() {
+  local stage
   for stage; do
     printf '%s\n' "${release_stages[@]}" | grep --fixed-strings --line-regexp -- "$stage" >/dev/null ||
       fail "there is no stage '$stage': choose from ${release_stages[*]}"
   done
+}
+
+# run_release_check [STAGE...]: runs those stages, or all. A failed stage does not stop the others.
+run_release_check() {
+  local stage projects
+  [ $# -gt 0 ] || set -- "${release_stages[@]}"
+  require_stages "$@"
   mapfile -t projects < <(for stage; do echo "${stage_projects[$stage]:-}"; done | sort --unique | grep .)
   install_tools
   prepare_packaged "${projects[@]}"

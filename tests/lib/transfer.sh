@@ -105,12 +105,18 @@ check_restore() {
   [ "$found" = "$4" ] || fail "$1 restored $2 with the checksum '$found' instead of '$4'"
 }
 
-# exchange_models NODE SOURCE TARGET: the node joins a new network of the peer, and each copies the other's model. The
-# node adds its model from the folder SOURCE, and restores the peer's into the folder TARGET after the peer has stopped.
+# exchange_models NODE SOURCE TARGET: the node joins a new network of the peer, and then copy_both_ways runs.
 exchange_models() {
-  local node=$1 invite incoming outgoing
+  local invite
   invite=$(create_network)
-  "$node" "weightswarm network join $invite && weightswarm donate 200MB" >/dev/null
+  "$1" "weightswarm network join $invite && weightswarm donate 200MB" >/dev/null
+  copy_both_ways "$@"
+}
+
+# copy_both_ways NODE SOURCE TARGET: the node and the peer copy each other's model. The node adds its model from the
+# folder SOURCE, and restores the peer's into the folder TARGET after the peer has stopped.
+copy_both_ways() {
+  local node=$1 incoming outgoing
   incoming=$(add_model peer org/incoming "$peer_folder/incoming")
   outgoing=$(add_model "$node" org/outgoing "$2")
   # The node is not a curator, so its model is only a proposal.

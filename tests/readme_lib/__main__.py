@@ -5,14 +5,14 @@ import sys
 
 from lib import hub
 
-from .checks import ANSWERS, check, check_transcript, failures, finish, follow_link, read_commands
+from .checks import ANSWERS, INSTALL, check, check_transcript, failures, finish, follow_link, read_commands
 from .rejections import check_rejections
 from .terminal import Terminal
 from .transcripts import strip_comment
 
 # Patterns that the output of each command must match. README's code blocks have exactly these commands, in any order.
 EXPECTED = {
-    "sudo apt install ./out/weightswarm_*.deb": [r"sudo weightswarm setup"],
+    INSTALL: [r"sudo weightswarm setup"],
     "sudo weightswarm setup": [r"/mnt/disk2 +ext4", r"Donated: .* in /mnt/disk2/weightswarm", r"Access: +volunteer"],
     "sudo weightswarm donate 80% /mnt/disk2": [r"/mnt/disk2/weightswarm"],
     "weightswarm add ORG/MODEL": [r"Added ORG/MODEL@"],
@@ -77,11 +77,11 @@ def main() -> None:
     for line in lines:
         command = strip_comment(line)
         output = check(terminal, line, *EXPECTED[command], code=EXIT_CODES.get(command, 0))
-        if "--anywhere" not in command:
-            check_transcript(pathlib.Path(readme), command, output)
-        if command.startswith("sudo apt install"):
+        if command == INSTALL:
             check(terminal, "weightswarm status", r"sudo weightswarm setup", code=4)
             check(terminal, "sudo weightswarm status", r"sudo weightswarm setup")
+        elif "--anywhere" not in command:
+            check_transcript(pathlib.Path(readme), command, output)
     check_rejections(terminal)
     check_next_steps(terminal)
     check_results(terminal)

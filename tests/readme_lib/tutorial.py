@@ -7,13 +7,11 @@ import textwrap
 
 from lib import hub
 
-from .checks import ANSWERS, check, check_transcript, failures, finish, read_commands, wait_for
+from .checks import ANSWERS, INSTALL, check, check_transcript, failures, finish, read_commands, wait_for
 from .guides import check_guides
 from .rejections import check_rejections
 from .terminal import Terminal
 from .transcripts import strip_comment
-
-INSTALL = "sudo apt install ./out/weightswarm_*.deb"
 
 # The commands of getting-started.md in their order, each with a pattern for its output.
 EXPECTED = {

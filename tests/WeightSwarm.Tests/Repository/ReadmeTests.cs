@@ -14,7 +14,7 @@ public class ReadmeTests
         Assert.Contains("deploy/try", named);
         Assert.Contains("tests/run", named);
         RepositoryFiles.AssertNone("README names a script that is missing or not executable",
-            named.Where(path => !path.StartsWith("out/", StringComparison.Ordinal)).Where(path =>
+            named.Where(path => !Regex.IsMatch(path, @"^out/|\.deb$")).Where(path =>
                 !File.Exists(RepositoryFiles.Absolute(path)) || !RepositoryFiles.IsExecutable(path)));
     }
 

@@ -26,12 +26,14 @@ public sealed class ReleaseScriptTests : IDisposable
 
     private string Release => Path.Combine(_folder, "release");
 
+    private string Copy => Path.Combine(_folder, "repository");
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public void Notes_InstallEachDownload_UnlessItIsDamaged()
     {
-        var blocks = Regex.Matches(PrintNotes().AssertExitCode(0), "```sh\n([^`]*)```");
+        var blocks = Regex.Matches(PrintNotes().AssertExitCode(0), "```sh\n([^`]*SHA256SUMS[^`]*)```");
 
         Assert.Equal(_files.Length, blocks.Count);
         foreach (var (file, commands) in _files.Zip(blocks.Select(block => block.Groups[1].Value)))
@@ -56,18 +58,87 @@ public sealed class ReleaseScriptTests : IDisposable
         StringComparison.Ordinal);
 
     [Fact]
-    public void Stages_BlockARelease_ExceptTheComparisonAndTheNewestToolchain()
+    public void Stages_IncludeEveryPackagingTest()
     {
-        using var matrix = JsonDocument.Parse(ScriptResult.Run(".ci/release stages").AssertExitCode(0));
+        using var list = JsonDocument.Parse(ScriptResult.Run(".ci/release stages").AssertExitCode(0));
 
-        var stages = matrix.RootElement.GetProperty("include").EnumerateArray()
-            .ToLookup(job => job.GetProperty("advisory").GetBoolean(), job => job.GetProperty("stage").GetString());
+        var stages = list.RootElement.EnumerateArray().Select(stage => stage.GetString()).ToList();
 
-        Assert.Equal("comparison toolchain", string.Join(' ', stages[true]));
         Assert.All(
             RepositoryFiles.All.Where(path => Regex.IsMatch(path, @"^tests/packaging/\w+$")),
-            script => Assert.Contains(Path.GetFileName(script), stages[false]));
+            script => Assert.Contains(Path.GetFileName(script), stages));
     }
+
+    [Theory]
+    [InlineData("true", true)]
+    [InlineData("false", false)]
+    public void Draft_AfterAFailedStage_StartsWithTheResults_AndReplacesOnlyADraft(string isDraft, bool isReplaced)
+    {
+        CopyRepository("""echo '[ "$2" = nas ]' >tests/run""");
+        RunCopy(".ci/release check arm64 nas").AssertExitCode(1);
+
+        var calls = RunCopy(
+            $$"""
+            gh() { if [ "$2" = view ]; then echo {{isDraft}}; else echo "gh $*"; fi; }
+            export -f gh
+            .ci/release draft {{Repository}}
+            """).AssertExitCode(0);
+
+        Assert.Matches("gh release create v.* --draft .* --notes ## Tests\n", calls);
+        Assert.Equal(isReplaced, calls.Contains("gh release delete", StringComparison.Ordinal));
+        Assert.All(
+            ["| arm64 | **failed** |", "| nas | passed |", "| chaos | **did not finish** |", .. _files],
+            expected => Assert.Contains(expected, calls, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/install.md")]
+    public void Readme_AlsoTheSecondTime_InstallsTheDownload(string page)
+    {
+        CopyRepository("sed -i 's/<Version>[^<]*/<Version>9.9/' Directory.Build.props");
+        RunCopy($".ci/release readme https://example.org/former/name; .ci/release readme {Repository}.git")
+            .AssertExitCode(0);
+
+        var text = File.ReadAllText(Path.Combine(Copy, page));
+
+        var commands = Regex.Match(text, "<!-- download -->[^`]*```sh\n([^`]*)```").Groups[1].Value;
+        Assert.Contains($"installing apt install ./{_files[0]}", Type(commands).Output, StringComparison.Ordinal);
+        Assert.Contains($"({Repository}/issues)", text, StringComparison.Ordinal);
+        Assert.DoesNotMatch("no downloads|former/name", text);
+        Assert.Equal(DropDownloads(RepositoryFiles.Text(page)), DropDownloads(text));
+
+        static string DropDownloads(string text) => Regex.Replace(text, "(?s)<!-- download.*download -->", "");
+    }
+
+    [Fact]
+    public void Readme_WithoutARepositorysUrl_Fails() => Assert.Contains(
+        "not a repository's URL", ScriptResult.Run(".ci/release readme git@example.org:lab/w.git").AssertExitCode(1),
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(0, "http://mirror.example.org/")]
+    [InlineData(22, "http://archive.debian.org/debian/")]
+    public void Debian11_ComesFromTheArchive_OnceTheMirrorHasDroppedIt(int curlCode, string source) => Assert.Equal(
+        $"deb {source} bullseye main\n",
+        ScriptResult.Run(
+            $$"""
+            . deploy/lib/debian-root.sh
+            debian_mirror() { echo http://mirror.example.org/; }
+            curl() { return {{curlCode}}; }
+            debian_sources bullseye
+            """).AssertExitCode(0));
+
+    private void CopyRepository(string change) => ScriptResult.Run(
+        $"""
+        set -e; mkdir "$1"
+        cp -r --parents .ci/release* deploy tests/lib tests/run docs/install.md README.md Directory.Build.props "$1"
+        cd "$1"; {change}
+        """,
+        Copy).AssertExitCode(0);
+
+    private ScriptResult RunCopy(string script) =>
+        ScriptResult.Run($"set -e; cd \"$1\"; export RELEASE_UNDER_TEST=$2\n{script}", Copy, Release);
 
     private ScriptResult PrintNotes() =>
         ScriptResult.Run("RELEASE_UNDER_TEST=$1 .ci/release notes \"$2\"", Release, Repository);
@@ -76,6 +147,7 @@ public sealed class ReleaseScriptTests : IDisposable
         $$"""
         cd "$1"
         curl() { [[ $2 == {{Repository}}/releases/download/v*/* ]] && cp "release/${2##*/}" .; }
+        wget() { curl "$@"; }
         sudo() { echo "installing $*"; }
         tar() { sudo "$@"; }
         docker() { sudo "$@"; }
