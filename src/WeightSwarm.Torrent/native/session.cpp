@@ -10,7 +10,20 @@
 #include <libtorrent/session_stats.hpp>
 #include <libtorrent/version.hpp>
 
+#include <cstdlib>
+
 namespace {
+
+// File names are UTF-8, as in .NET. Unless LANG ends in ".UTF-8", libtorrent replaces each character outside ASCII
+// with a dot. It reads the variable once, so this runs when the library is loaded.
+[[gnu::constructor]] void use_utf8_file_names()
+{
+    std::string_view const suffix = ".UTF-8";
+    char const* const variable = std::getenv("LANG");
+    std::string_view const locale = variable == nullptr ? "" : variable;
+    if (locale.size() < suffix.size() || locale.substr(locale.size() - suffix.size()) != suffix)
+        setenv("LANG", "C.UTF-8", 1);
+}
 
 // smart_ban is omitted because it bans the first of several peers at one address, whichever sent the bad block. Peers
 // that contributed to a corrupt piece are asked for whole pieces afterwards, which identifies the sender.

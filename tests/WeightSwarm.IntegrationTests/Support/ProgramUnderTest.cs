@@ -36,9 +36,12 @@ internal static class ProgramUnderTest
         start.Environment[TestOptions.LongStallTimeoutsVariable] = "1";
         // Ignore the configuration of the user running the tests.
         start.Environment["WEIGHTSWARM_CONFIG"] = "/dev/null";
+        // Other BitTorrent clients need this for file names outside ASCII. Ours must not, because a container lacks it.
+        start.Environment["LANG"] = "C.UTF-8";
+        if (program != Path && !start.ArgumentList.Contains(Path)) return start;
+        start.Environment.Remove("LANG");
         // No test reaches a public server, and parsing the system's certificates takes a third of a daemon's startup.
-        if (program == Path || start.ArgumentList.Contains(Path))
-            start.Environment["SSL_CERT_FILE"] = start.Environment["SSL_CERT_DIR"] = "/dev/null";
+        start.Environment["SSL_CERT_FILE"] = start.Environment["SSL_CERT_DIR"] = "/dev/null";
         return start;
     }
 }
