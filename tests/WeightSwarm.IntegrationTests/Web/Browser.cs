@@ -8,7 +8,8 @@ namespace WeightSwarm.IntegrationTests.Web;
 /// <summary>Debian's Chromium, headless and restricted to loopback.</summary>
 internal sealed class Browser : IAsyncDisposable
 {
-    private const string Program = "/usr/bin/chromium";
+    /// <summary>Chromium without its user interface, which the full browser builds even in headless mode.</summary>
+    public const string Program = "/usr/bin/chromium-headless-shell";
 
     private readonly IPlaywright _driver;
     private readonly IBrowser _browser;

@@ -1,5 +1,6 @@
 using Microsoft.Playwright;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.IntegrationTests.Web;
 using WeightSwarm.Tests.Support;
 using static WeightSwarm.IntegrationTests.Export.Gateway.GatewayInternet;
 
@@ -11,7 +12,7 @@ public sealed class VisitorTests
     [NamespaceFact]
     public async Task Visitor_GetsTheModel_WithCurlChromiumRestoreAndAria2()
     {
-        Prerequisites.RequireTool("chromium");
+        Prerequisites.RequireTool(Browser.Program);
         await using var internet = await StartAsync();
         var expected = ModelFolder.ComputeSha256(Path.Combine(internet.Model, Weights));
 
@@ -45,7 +46,7 @@ public sealed class VisitorTests
     {
         var launcher = internet.Work.At("chromium.sh");
         await File.WriteAllTextAsync(
-            launcher, $"#!/bin/sh\nexec {string.Join(' ', internet.Visitor)} chromium \"$@\"\n");
+            launcher, $"#!/bin/sh\nexec {string.Join(' ', internet.Visitor)} {Browser.Program} \"$@\"\n");
         File.SetUnixFileMode(launcher, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         using var driver = await Playwright.CreateAsync();
         await using var browser = await driver.Chromium.LaunchAsync(
