@@ -55,7 +55,7 @@ run_part() {
   fi
   # Native daemons mostly wait, whereas managed ones keep the JIT compiler busy.
   if [ "$project" = "$integration" ] && [ -n "${PROGRAM_UNDER_TEST:-}" ]; then
-    settings=(xUnit.MaxParallelThreads=12)
+    settings=(xUnit.MaxParallelThreads=8)
   fi
   measure "$name" "${wrapper[@]}" dotnet test "${tests[@]}" --nologo ${filter:+--filter "$filter"} \
     --results-directory "$folder" --logger "trx;LogFileName=$name.trx" --logger "console;verbosity=normal" \
