@@ -38,7 +38,7 @@ class Browser:
         self.path = f"/session/{session['sessionId']}"
 
     def press(self, text: str) -> None:
-        self.use(f"(//a|//button|//summary)[normalize-space()='{text}']", "POST", "click")
+        self.use(f'(//a|//button|//summary)[normalize-space()="{text}"]', "POST", "click")
 
     def fill(self, name: str, text: str) -> None:
         self.use(f"//input[@name='{name}']", "POST", "clear")
@@ -74,7 +74,7 @@ def set_up(link: str, name: str) -> Browser:
 
 
 def preserve(founder: Browser, friend: Browser, webhook: str) -> None:
-    founder.press("Or create your own")
+    founder.press("Or create your own, and fill it with a lab's models")
     founder.fill("name", "homes")
     founder.press("Create a network")
     founder.fill("model", "org/model")

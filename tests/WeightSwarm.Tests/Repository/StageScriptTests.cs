@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace WeightSwarm.Tests.Repository;
 
 /// <summary>The jobs and the table of tests/lib/stages.sh. A lost exit code would make a red run green.</summary>
@@ -10,6 +12,20 @@ public class StageScriptTests
         "broken\n",
         ScriptResult.Run($"{Start}; start_job A when_idle measure A sh -c 'echo broken; exit 7'; finish_job A")
             .AssertExitCode(7));
+
+    // The stage runs only before a release, so a reworded button would stay unnoticed until then.
+    [Fact]
+    public void NasStage_PressesOnlyLabelsThatTheDashboardHas()
+    {
+        var pages = string.Concat(RepositoryFiles.Below("src/WeightSwarm.Web", ".cs").Select(RepositoryFiles.Text));
+        var presses = Regex.Matches(RepositoryFiles.Text("tests/packaging/nas_browser.py"), @"\.press\(""(.*)""\)");
+
+        Assert.NotEmpty(presses);
+        RepositoryFiles.AssertNone(
+            "tests/packaging/nas_browser.py presses a label that the dashboard lacks",
+            presses.Select(press => press.Groups[1].Value)
+                .Where(label => !Regex.IsMatch(pages, $"[\">]{Regex.Escape(label)}[\"<]")));
+    }
 
     [Fact]
     public void StagesOfACalledScript_AppearInTheCallersTable()
