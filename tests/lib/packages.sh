@@ -37,6 +37,8 @@ provide_released_deb() (
     install_from_conda "$build_cache/dotnet-10" dotnet-sdk=10 dotnet-aspnetcore=10 || return
     # Its later analysers may warn about old code.
     echo '-p:TreatWarningsAsErrors=false -p:RunAnalyzers=false' >"$tree/Directory.Build.rsp"
+    # The compiler server of this checkout belongs to another SDK.
+    unset SharedCompilationId
     built=$(cd "$tree/release" && env DOTNET_ROOT="$old_sdk" PATH="$old_sdk:$PATH" deploy/build deb) &&
       command install -D --mode 644 "$built" "$package.new" && mv "$package.new" "$package" || return
   fi
