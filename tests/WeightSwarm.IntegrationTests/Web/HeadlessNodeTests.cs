@@ -228,8 +228,8 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
     [NamespaceFact, Trait("takes", "long")]
     public async Task Donate_OffersAMountedDisk()
     {
-        // Not in /tmp, which may be in memory.
-        var disk = Directory.CreateDirectory($"/var/tmp/weightswarm-{Guid.NewGuid():N}");
+        // Not in /tmp, which may be in memory, or in /var/tmp, which a container has on overlayfs.
+        var disk = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, $"disk-{Guid.NewGuid():N}"));
         try
         {
             disk.CreateSubdirectory("photos");

@@ -129,7 +129,11 @@ public sealed class DiskRemedyTests
         var problem = await rig.WaitForAsync("disk-full");
 
         if (surface == Surface.Terminal) await rig.RunAsync(problem.Command, ("SIZE", "2MB"));
-        else await rig.Browser.PressAsync(problem, RemedyActionKind.Donate, ("size", "2MB"));
+        else
+        {
+            var question = await rig.Browser.PressAsync(problem, RemedyActionKind.Donate, ("size", "2MB"));
+            (await question.PressAsync("Lower it to")).Succeeded();
+        }
 
         await rig.AssertResolvedAsync(problem);
     }
