@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Playwright;
 using WeightSwarm.IntegrationTests.Node.Notifications;
@@ -77,7 +78,9 @@ public sealed class HistoryAndAlertPageTests(BrowserFixture fixture) : IClassFix
         await tab.ExpectAsync("0 copies now, down from 1.");
         await tab.CheckLayoutAsync("copies-drop");
         await tab.PressAsync("History");
-        await tab.ExpectAsync("and has ranged from 0 to");
+        // The sum was 0 only if the node recorded it before the first model was added.
+        await Assertions.Expect(tab.Page.Locator("main"))
+            .ToContainTextAsync(new Regex("the sum is 1 now, and has ranged from [01] to 2"));
         await tab.ExpectAsync($"org/other proposed by attic ({swarm[1].Id[..8]}");
         await tab.ExpectAsync($"refused: {Markup}");
         await tab.ExpectAsync("network target changed to 2 copies");
