@@ -8,7 +8,7 @@ namespace WeightSwarm.Platform.Linux;
 /// <param name="Type">The file system's type, such as ext4 or fuse.mergerfs.</param>
 public sealed partial record MountEntry(string Root, string Point, string Type)
 {
-    /// <summary>What is mounted, such as /dev/sdb1.</summary>
+    /// <summary>The mounted device or other source, such as /dev/sdb1.</summary>
     public string Source { get; init; } = "";
 
     /// <summary>The options of the mount and of its file system, separated by commas.</summary>
