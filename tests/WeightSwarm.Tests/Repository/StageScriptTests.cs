@@ -17,7 +17,9 @@ public class StageScriptTests
     [Fact]
     public void NasStage_PressesOnlyLabelsThatTheDashboardHas()
     {
-        var pages = string.Concat(RepositoryFiles.Below("src/WeightSwarm.Web", ".cs").Select(RepositoryFiles.Text));
+        var code = string.Concat(RepositoryFiles.Below("src/WeightSwarm.Web", ".cs").Select(RepositoryFiles.Text));
+        // A card's title cannot be pressed.
+        var pages = Regex.Replace(code, @"Html\.Card\(""[^""]*"", ""[^""]*""", "");
         var presses = Regex.Matches(RepositoryFiles.Text("tests/packaging/nas_browser.py"), @"\.press\(""(.*)""\)");
 
         Assert.NotEmpty(presses);
