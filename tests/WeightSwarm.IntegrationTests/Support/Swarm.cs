@@ -9,6 +9,9 @@ internal sealed class Swarm : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
 
+    // With shorter pauses, the queries of waiting tests take the processors from the daemons.
+    private static readonly TimeSpan _maxPollInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly WorkFolder _folder = new();
     private readonly List<DaemonProcess> _nodes = [];
 
@@ -128,23 +131,16 @@ internal sealed class Swarm : IAsyncDisposable
     public async Task UntilAsync(
         Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null)
     {
-        await CatchAsync(condition, what, model, timeout);
+        await ReportFailureAsync(Eventually.True(condition, timeout ?? _timeout, () => what, _maxPollInterval), model);
         await SettleAsync();
     }
 
-    /// <summary>Like <see cref="UntilAsync"/>, but leaves work in progress, for tests that interrupt it.</summary>
-    public async Task CatchAsync(
-        Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null)
-    {
-        try
-        {
-            await Eventually.True(condition, timeout ?? _timeout, () => what);
-        }
-        catch (Exception e)
-        {
-            Assert.Fail($"{e.Message}\n{await BuildReportAsync(model)}");
-        }
-    }
+    /// <summary>
+    /// Like <see cref="UntilAsync"/>, but polls more often and leaves work in progress, for tests that interrupt or
+    /// observe it.
+    /// </summary>
+    public Task CatchAsync(Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null) =>
+        ReportFailureAsync(Eventually.True(condition, timeout ?? _timeout, () => what), model);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -157,6 +153,18 @@ internal sealed class Swarm : IAsyncDisposable
     {
         Assert.True(result.ExitCode is 0 or 10, result.ToString());
         return result.Json.GetProperty("models")[0];
+    }
+
+    private async Task ReportFailureAsync(Task waiting, string? model)
+    {
+        try
+        {
+            await waiting;
+        }
+        catch (Exception e)
+        {
+            Assert.Fail($"{e.Message}\n{await BuildReportAsync(model)}");
+        }
     }
 
     private async Task<string> BuildReportAsync(string? model)

@@ -18,8 +18,14 @@ public static class Eventually
         True(() => Task.FromResult(condition()), deadline, describe);
 
     /// <summary>Polls until an asynchronous condition holds, and fails the test if the deadline passes first.</summary>
-    public static async Task True(Func<Task<bool>> condition, TimeSpan deadline, Func<string> describe)
+    /// <param name="condition">Polled after 10 ms, backing off to <paramref name="maxInterval"/>.</param>
+    /// <param name="deadline">Should be generous: it only limits how long a failing test takes.</param>
+    /// <param name="describe">Describes the actual state for the failure message.</param>
+    /// <param name="maxInterval">The longest pause between polls; null for 100 ms.</param>
+    public static async Task True(
+        Func<Task<bool>> condition, TimeSpan deadline, Func<string> describe, TimeSpan? maxInterval = null)
     {
+        var longest = maxInterval ?? _maxInterval;
         var started = Stopwatch.GetTimestamp();
         var interval = _minInterval;
         while (!await condition())
@@ -27,7 +33,7 @@ public static class Eventually
             if (Stopwatch.GetElapsedTime(started) > deadline)
                 Assert.Fail($"timed out after {deadline.TotalSeconds:0.#} s; current state: {describe()}");
             await Task.Delay(interval);
-            interval = interval * 1.25 < _maxInterval ? interval * 1.25 : _maxInterval;
+            interval = interval * 1.25 < longest ? interval * 1.25 : longest;
         }
     }
 

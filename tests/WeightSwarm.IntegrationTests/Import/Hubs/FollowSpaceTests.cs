@@ -174,13 +174,17 @@ public sealed class FollowSpaceTests
             .Select(model => model.GetProperty("revision").GetString()!),
     ];
 
-    private static Task WaitForModelsAsync(Swarm swarm, int count) => swarm.UntilAsync(
-        async () =>
-        {
-            Assert.InRange(DonationStructure.CountBytes(swarm.GetDonation(0), default), 0, DonatedBytes);
-            return (await ListAsync(swarm[0])).Count >= count;
-        },
-        $"{count} models");
+    private static async Task WaitForModelsAsync(Swarm swarm, int count)
+    {
+        await swarm.CatchAsync(
+            async () =>
+            {
+                Assert.InRange(DonationStructure.CountBytes(swarm.GetDonation(0), default), 0, DonatedBytes);
+                return (await ListAsync(swarm[0])).Count >= count;
+            },
+            $"{count} models");
+        await swarm.SettleAsync();
+    }
 
     private static Task WaitForCodeAsync(Swarm swarm, HubRepository model, string code) => swarm.UntilAsync(
         async () => (await swarm[0].AskAsync("follow")).GetProperty("rules")[0].GetProperty("models").EnumerateArray()
