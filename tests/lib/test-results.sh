@@ -42,6 +42,8 @@ closed_network+=(sh -c 'ip link set lo up && exec "$@"' sh)
 run_part() {
   local name=$1 project=$2 filter=${3:-} code=0 wrapper=() tests settings=()
   local -x TEST_LOG_FOLDER=$results_folder/logs/$name
+  # Tests compile much code that runs only once, and write protection makes that slower.
+  local -x DOTNET_EnableWriteXorExecute=0
   rm -rf "$TEST_LOG_FOLDER"
   # Otherwise tests/chaos might create it, as root.
   mkdir -p "$results_folder/logs"
@@ -53,9 +55,12 @@ run_part() {
   else
     tests=("$root/tests/$project" "${quick_options[@]}" --no-build --verbosity quiet)
   fi
-  # Native daemons mostly wait, whereas managed ones keep the JIT compiler busy.
-  if [ "$project" = "$integration" ] && [ -n "${PROGRAM_UNDER_TEST:-}" ]; then
-    settings=(xUnit.MaxParallelThreads=8)
+  # Native daemons and engines mostly wait, whereas managed daemons keep the JIT compiler busy.
+  if [ -n "${PROGRAM_UNDER_TEST:-}" ]; then
+    case $project in
+      "$integration") settings=(xUnit.MaxParallelThreads=8) ;;
+      "$unit") settings=(xUnit.MaxParallelThreads=4) ;;
+    esac
   fi
   measure "$name" "${wrapper[@]}" dotnet test "${tests[@]}" --nologo ${filter:+--filter "$filter"} \
     --results-directory "$folder" --logger "trx;LogFileName=$name.trx" --logger "console;verbosity=normal" \

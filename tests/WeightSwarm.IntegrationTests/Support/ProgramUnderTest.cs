@@ -40,6 +40,8 @@ internal static class ProgramUnderTest
         start.Environment["LANG"] = "C.UTF-8";
         if (program != Path && !start.ArgumentList.Contains(Path)) return start;
         start.Environment.Remove("LANG");
+        // A managed build does not run for long enough to gain from compiling its busy methods a second time.
+        start.Environment["DOTNET_TC_CallCounting"] = "0";
         // No test reaches a public server, and parsing the system's certificates takes a third of a daemon's startup.
         start.Environment["SSL_CERT_FILE"] = start.Environment["SSL_CERT_DIR"] = "/dev/null";
         return start;
