@@ -76,8 +76,9 @@ need_node() {
   install_from_conda "$build_cache/node" nodejs=$wanted && PATH=$build_cache/node/bin:$PATH
 }
 
-# compile ARGUMENT...: runs a dotnet command that compiles. Profiling the compiler costs the JIT more than it gains.
-compile() { DOTNET_TieredPGO=0 dotnet "$@"; }
+# compile ARGUMENT...: runs a dotnet command that compiles. The runtime's defaults suit servers, which run for long and
+# must not pause. A compiler needs less CPU time without profiling, write protection of its code and collector threads.
+compile() { DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 dotnet "$@"; }
 
 # Formats a byte count in SI units, such as 1.5 MB.
 human_bytes() {
