@@ -13,9 +13,9 @@ from .rejections import check_rejections
 from .terminal import Terminal
 from .transcripts import strip_comment
 
-# The commands of getting-started.md in their order, each with a pattern for its output.
+# The installation and the commands of getting-started.md in their order, each with a pattern for its output.
 EXPECTED = {
-    INSTALL: r"sudo weightswarm setup",
+    INSTALL: r"To join a network and donate disk space, run:\s+sudo weightswarm setup",
     "sudo weightswarm setup": r"public, permanently",
     "sudo weightswarm keys backup /media/stick": r"1 founder's key",
     "weightswarm add ORG/MODEL": r"Added ORG/MODEL@",
@@ -57,7 +57,7 @@ def main() -> None:
     root, model, founders_process, friends_process = sys.argv[1:]
     page = pathlib.Path(root, "docs/getting-started.md")
     # The options for scripts are an alternative to the questions.
-    commands = {strip_comment(line) for line in read_commands(page) if "--create" not in line}
+    commands = {INSTALL, *(strip_comment(line) for line in read_commands(page) if "--create" not in line)}
     if different := commands ^ {*EXPECTED, "weightswarm health", "weightswarm status"}:
         sys.exit(f"{page.name} and EXPECTED in {__file__} differ in: {sorted(different)}")
     readme = pathlib.Path(root, "README.md")

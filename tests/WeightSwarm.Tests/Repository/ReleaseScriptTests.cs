@@ -107,9 +107,13 @@ public sealed class ReleaseScriptTests : IDisposable
         Assert.Contains($"({Repository}/issues)", text, StringComparison.Ordinal);
         Assert.DoesNotMatch("no downloads|former/name", text);
         Assert.Equal(DropDownloads(RepositoryFiles.Text(page)), DropDownloads(text));
-
-        static string DropDownloads(string text) => Regex.Replace(text, "(?s)<!-- download.*download -->", "");
     }
+
+    [Fact]
+    public void Manual_InstallsABuiltPackage_OnlyWhereTheDownloadReplacesIt() => RepositoryFiles.AssertNone(
+        "a reader who downloaded the package has no folder 'out'",
+        RepositoryFiles.Below("docs", ".md").Append("README.md")
+            .Where(page => Regex.IsMatch(DropDownloads(RepositoryFiles.Text(page)), "out/weightswarm_")));
 
     [Fact]
     public void Readme_WithoutARepositorysUrl_Fails() => Assert.Contains(
@@ -128,6 +132,8 @@ public sealed class ReleaseScriptTests : IDisposable
             curl() { return {{curlCode}}; }
             debian_sources bullseye
             """).AssertExitCode(0));
+
+    private static string DropDownloads(string text) => Regex.Replace(text, "(?s)<!-- download.*download -->", "");
 
     private void CopyRepository(string change) => ScriptResult.Run(
         $"""
