@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Torrent;
 
-/// <summary>An external program run by a test. Its output is captured and it is killed on disposal.</summary>
+/// <summary>An external program run by a test. Its output is captured; disposal kills it and its children.</summary>
 internal sealed class ExternalProgram : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -118,7 +118,7 @@ internal sealed class ExternalProgram : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (!_process.HasExited)
-            _process.Kill();
+            _process.Kill(entireProcessTree: true);
         await _process.WaitForExitAsync();
         _process.Dispose();
         _lineAdded.Dispose();

@@ -12,7 +12,7 @@ internal sealed class OllamaServer(ExternalProgram process, Uri url) : IAsyncDis
     {
         var port = ExternalProgram.FindFreePort();
         var url = home.Variables["OLLAMA_HOST"] = $"http://127.0.0.1:{port}";
-        // Unloading after each answer ends the runner process, which would outlive a killed server.
+        // Otherwise each model that a test has used would stay loaded.
         home.Variables["OLLAMA_KEEP_ALIVE"] = "0";
         // In a prefix shared with llama.cpp, Ollama would load that package's incompatible copy of ggml and crash.
         var ggml = Path.Combine(RealClientFactAttribute.Prefix, "lib/ollama/libggml-base.so.0");
