@@ -24,23 +24,19 @@ provide_deb() {
   if [ -n "${PACKAGE_UNDER_TEST:-}" ]; then echo "$PACKAGE_UNDER_TEST"; else provide_package deb "$@"; fi
 }
 
-# provide_released_deb: prints the path of the last release's package, 0.7.0, which is built once from the history.
+# provide_released_deb: prints the path of the last release's package, 0.8.0, which is built once from the history.
 provide_released_deb() (
-  local commit=b0d87e420 package tree built old_sdk=$build_cache/dotnet-10/lib/dotnet
+  local commit=bb3080fa8 package tree built
   package=$build_cache/released/$commit.deb
   if [ ! -f "$package" ]; then
     git -C "$root" cat-file -e $commit || fail "a shallow clone lacks the last release: run 'git fetch --unshallow'"
     tree=$(mktemp --directory)
     trap 'rm -rf "$tree"' EXIT
     git clone --quiet --no-checkout "$root" "$tree/release" && git -C "$tree/release" checkout --quiet $commit || return
-    # That release needs .NET 10.
-    install_from_conda "$build_cache/dotnet-10" dotnet-sdk=10 dotnet-aspnetcore=10 || return
-    # Its later analysers may warn about old code.
+    # Today's analysers may warn about old code.
     echo '-p:TreatWarningsAsErrors=false -p:RunAnalyzers=false' >"$tree/Directory.Build.rsp"
-    # The compiler server of this checkout belongs to another SDK.
-    unset SharedCompilationId
-    built=$(cd "$tree/release" && env DOTNET_ROOT="$old_sdk" PATH="$old_sdk:$PATH" deploy/build deb) &&
-      command install -D --mode 644 "$built" "$package.new" && mv "$package.new" "$package" || return
+    built=$("$tree/release/deploy/build" deb) && command install -D --mode 644 "$built" "$package.new" &&
+      mv "$package.new" "$package" || return
   fi
   echo "$package"
 )

@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 
-/// <summary>Runs the released daemon, 0.7.0, in one network with current ones.</summary>
+/// <summary>Runs the released daemon, 0.8.0, in one network with current ones.</summary>
 [Trait("takes", "long")]
 public sealed class MixedVersionTests
 {
