@@ -81,6 +81,14 @@ internal static class ReleasedState
     /// </summary>
     internal const string Version07 = "b0d87e420";
 
+    /// <summary>
+    /// Written by the native build of bb3080fa8 (0.8.0), with a hub at 127.0.0.1:8080. The full donation has the
+    /// selections Q4_K_M and Q8_0 of lab/quantised, and the first three of the five slices of lab/arriving, which no
+    /// other node has. lab/adopted is shared from the Hugging Face cache in <c>cache</c>. A second node passed an audit
+    /// of every slice of the complete models, and then went offline. The original files are in folders of those names.
+    /// </summary>
+    internal const string Version08 = "bb3080fa8";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
@@ -107,17 +115,33 @@ internal static class ReleasedState
             ("$old", OriginalFolder), ("$new", folder));
         Execute(connection, "UPDATE meta SET key = replace(key, $old, $new)", ("$old", OriginalFolder),
             ("$new", folder));
-        var own = Path.Combine(folder, "own");
-        if (!Directory.Exists(own)) return;
-        // Recreate the link, because an archive must not contain links that point outside it.
+        // Recreate the links, because an archive must not contain links that point outside it.
+        var (own, cache) = (Path.Combine(folder, "own"), Path.Combine(folder, "cache"));
+        if (Directory.Exists(own)) LinkInPlace(connection, state, "org--own", own);
+        if (Directory.Exists(cache)) LinkCache(connection, state, cache);
+    }
+
+    private static void LinkCache(SqliteConnection connection, string state, string cache)
+    {
+        const string Weights = "model.safetensors";
+        var snapshot = Directory.GetDirectories(Path.Combine(cache, "models--lab--adopted", "snapshots")).Single();
+        var links = LinkInPlace(connection, state, Path.GetFileName(snapshot), snapshot);
+        var blob = File.ResolveLinkTarget(Path.Combine(snapshot, Weights), returnFinalTarget: true)!;
+        File.CreateSymbolicLink(Path.Combine(links, "standby", Weights), blob.FullName);
+    }
+
+    /// <summary>Links the only model that is shared in place to its files, and returns the link's folder.</summary>
+    private static string LinkInPlace(SqliteConnection connection, string state, string name, string files)
+    {
         var links = Directory.GetDirectories(Path.Combine(state, "in-place")).Single();
-        File.CreateSymbolicLink(Path.Combine(links, "org--own"), own);
+        File.CreateSymbolicLink(Path.Combine(links, name), files);
         // Unpacking changes inodes and times. Update the stamps so that the files do not appear replaced.
-        foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
+        foreach (var path in Directory.EnumerateFiles(files, "*", SearchOption.AllDirectories))
             if (FileChangeStamp.Read(path) is { } stamp)
                 Execute(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
                     ("$ns", stamp.ModifiedNs), ("$inode", unchecked((long)stamp.Inode)),
-                    ("$path", Path.GetRelativePath(own, path)));
+                    ("$path", Path.GetRelativePath(files, path)));
+        return links;
     }
 
     /// <summary>Erases deleted rows, as prolonged use would, and optionally drops the charter.</summary>

@@ -44,6 +44,20 @@ public sealed class ReleasedStateTests : IDisposable
     }
 
     [Fact]
+    public void StoreOfVersion08_KeepsItsAuditResults()
+    {
+        using var folder = new TempFolder();
+        using var store = NodeStore.Open(
+            ReleasedState.UnpackInto(folder.Root, ReleasedState.Version08), StoreFiles.Time);
+        var audits = store.Audits.Load();
+        Assert.Equal([0, 1, 0, 1, 0, 1], audits.Select(audit => audit.Key.Slice));
+        Assert.All(audits, audit => Assert.Equal(
+            ("7bvd2hrvd7ln4r5jkd4nqojgntlmxxznvfxq5bdaabbtepssawrq", 1, 0),
+            ($"{audit.Key.Holder}", audit.Value.Passes, audit.Value.Fails)));
+        Assert.Equal(1_799_587_848_869, audits.Max(audit => audit.Value.PassedMs));
+    }
+
+    [Fact]
     public void Donation_IsPresent()
     {
         using var key = NodeKey.LoadOrCreate(Path.Combine(_state, "node.key"));
