@@ -206,6 +206,7 @@ public sealed class ModelHealthHandler(
             Risk = health.Risk.ToName(),
             WeightsRisk = health.Risk == health.WeightsRisk ? "" : health.WeightsRisk.ToName(),
             UnreachableHolders = { health.Unreachable.Holders.Select(one => UnreachableNodeFormatter.Map(one, view)) },
+            HolderConditions = { health.Conditions.Select(one => HolderConditionFormatter.Map(one, view)) },
             SlicesUnreachable = (uint)health.Unreachable.Slices,
             SlicesBelowTarget = (uint)health.SlicesBelowTarget,
             Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),

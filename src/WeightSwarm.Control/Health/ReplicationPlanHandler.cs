@@ -213,13 +213,14 @@ public sealed class ReplicationPlanHandler(
                 slice.Next = HasOwnAction(slice) ? $"{slice.Next}; {NoTaker}{failure.Text}" : NoTaker + failure.Text;
             var copies = slice.Copies.Where(copy => !copy.Claim).ToList();
             // The planner still counts a copy as online for some minutes after its node has gone.
-            slice.Online = (uint)model.Holders.Count(holder => reach.IsOnline(holder, (int)slice.Slice)
+            slice.Online = (uint)model.Holders.Count(holder => reach.Serves(holder, (int)slice.Slice)
                 && copies.Exists(copy => copy.Counted && copy.NodeId == holder.Node.ToString()));
             var lacksPath = false;
             foreach (var copy in copies)
             {
-                // The reason of an offline holder already says so.
-                if (!unreachable.TryGetValue(copy.NodeId, out var why) || why == UnreachableReason.Offline) continue;
+                // The reason of a holder that is away already says so.
+                if (!unreachable.TryGetValue(copy.NodeId, out var why)) continue;
+                if (why is not (UnreachableReason.NoPath or UnreachableReason.CutOff)) continue;
                 lacksPath |= why == UnreachableReason.NoPath;
                 copy.Reason += "; cannot be reached from this node" + (why == UnreachableReason.NoPath
                     ? ": both nodes have closed ports, and no other node connects them"

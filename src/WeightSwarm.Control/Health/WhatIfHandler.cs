@@ -35,7 +35,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
             Seed = seed,
             NodesGone = (uint)report.NodesGone,
             Nodes = (uint)view.Nodes.Values.Count(
-                n => n.Id == view.Self || n.GetAbsentMs(now) <= view.Policy.Timings.GraceMs),
+                n => n.Id == view.Self || n.GetAwayMs(now) <= view.Policy.Timings.GraceMs),
             Median = Map(report.Median),
             Worst = Map(report.Worst),
             Models = { report.Models.Select(model => Map(model, view)) },

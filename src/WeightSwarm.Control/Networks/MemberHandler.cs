@@ -140,7 +140,8 @@ public sealed class MemberHandler(
     }
 
     /// <summary>Returns a node's standing as programs read it. A member is a node with a node record.</summary>
-    internal static string FormatStanding(SwarmView? view, MemberRoster roster, NodeId id, bool isMember)
+    internal static string FormatStanding(
+        SwarmView? view, HolderConditions? conditions, MemberRoster roster, NodeId id, bool isMember)
     {
         var node = view?.FindMember(id);
         var standing = (node?.Standing ?? roster.GetStanding(id)) switch
@@ -150,7 +151,13 @@ public sealed class MemberHandler(
             _ when !isMember => ReportedStanding.Absent,
             MemberStanding.OverLimit => ReportedStanding.OverLimit,
             MemberStanding.Unapproved => ReportedStanding.Unapproved,
-            MemberStanding.Counted when view is not null => ReportedStanding.Counted,
+            MemberStanding.Counted when conditions is not null => conditions.Get(id) switch
+            {
+                HolderCondition.Paused => ReportedStanding.Paused,
+                HolderCondition.Unchecked => ReportedStanding.Unchecked,
+                HolderCondition.Probation => ReportedStanding.Probation,
+                _ => ReportedStanding.Counted,
+            },
             _ => ReportedStanding.Unconfirmed,
         };
         return standing.ToName();
@@ -202,12 +209,15 @@ public sealed class MemberHandler(
         .Union(status.Roster.Listed.Approved).Union(status.Roster.Listed.Blocked).Union(status.Roster.BlockedHere)
         .Union(status.Charter?.Curators.Select(curator => curator.Key) ?? []);
 
-    private static MembersReply Map(SwarmSnapshot snapshot) => new()
+    private static MembersReply Map(SwarmSnapshot snapshot) =>
+        Map(snapshot, snapshot.View is { } view ? new HolderConditions(view, snapshot.Now) : null);
+
+    private static MembersReply Map(SwarmSnapshot snapshot, HolderConditions? conditions) => new()
     {
         // Identities in one location appear together.
         Members =
         {
-            ListIds(snapshot).Select(id => Map(snapshot, id, snapshot.Locations.GetValueOrDefault(id)))
+            ListIds(snapshot).Select(id => Map(snapshot, conditions, id))
                 .OrderBy(member => member.Subnets.FirstOrDefault(), StringComparer.Ordinal),
         },
         Notes =
@@ -220,16 +230,20 @@ public sealed class MemberHandler(
         },
     };
 
-    private static MemberInfo Map(SwarmSnapshot snapshot, NodeId id, MemberLocation? location) => new()
+    private static MemberInfo Map(SwarmSnapshot snapshot, HolderConditions? conditions, NodeId id)
     {
-        NodeId = id.ToString(),
-        NodeName = snapshot.GetName(id),
-        Self = id == snapshot.Self,
-        Standing = FormatStanding(snapshot.View, snapshot.Roster, id, snapshot.Nodes.ContainsKey(id)),
-        Approved = snapshot.Roster.IsApproved(id),
-        Founder = id == snapshot.Charter?.FounderNode,
-        Left = snapshot.Departed.ContainsKey(id),
-        Subnets = { (location?.Subnets ?? []).Select(FailureDomains.WithoutFamily) },
-        Evidence = (location?.Evidence ?? LocationEvidence.None).ToString().ToLowerInvariant(),
-    };
+        var location = snapshot.Locations.GetValueOrDefault(id);
+        return new()
+        {
+            NodeId = id.ToString(),
+            NodeName = snapshot.GetName(id),
+            Self = id == snapshot.Self,
+            Standing = FormatStanding(snapshot.View, conditions, snapshot.Roster, id, snapshot.Nodes.ContainsKey(id)),
+            Approved = snapshot.Roster.IsApproved(id),
+            Founder = id == snapshot.Charter?.FounderNode,
+            Left = snapshot.Departed.ContainsKey(id),
+            Subnets = { (location?.Subnets ?? []).Select(FailureDomains.WithoutFamily) },
+            Evidence = (location?.Evidence ?? LocationEvidence.None).ToString().ToLowerInvariant(),
+        };
+    }
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Gossip;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.V1;
@@ -12,11 +13,13 @@ internal static class PeerReplyMapper
         var reply = new PeersReply();
         var sessions = core.Peers.GroupBy(p => p.Peer).ToDictionary(g => g.Key, g => g.First());
         var view = core.GetReachability(now)?.View;
+        var conditions = view is null ? null : new HolderConditions(view, now);
         foreach (var (id, record) in core.Nodes)
             if (id != core.Self)
                 reply.Peers.Add(Map(
                     core, id, record, sessions.GetValueOrDefault(id),
-                    view?.Nodes.GetValueOrDefault(id)?.GetAbsentMs(now) ?? 0));
+                    view?.Nodes.GetValueOrDefault(id)?.GetAbsentMs(now) ?? 0,
+                    MemberHandler.FormatStanding(view, conditions, core.Roster, id, isMember: true)));
         reply.Bans.AddRange(core.Bans.Select(ban => new BanInfo
         {
             NodeId = ban.Peer.ToString(),
@@ -28,7 +31,8 @@ internal static class PeerReplyMapper
         return reply;
     }
 
-    private static PeerInfo Map(SwarmCore core, NodeId id, V1.Node record, ConnectedPeerInfo? session, long absentMs)
+    private static PeerInfo Map(
+        SwarmCore core, NodeId id, V1.Node record, ConnectedPeerInfo? session, long absentMs, string standing)
     {
         return new PeerInfo
         {
@@ -51,7 +55,7 @@ internal static class PeerReplyMapper
             Site = record.Site,
             Asn = record.Asn,
             Country = record.Country,
-            Standing = MemberHandler.FormatStanding(core.View, core.Roster, id, isMember: true),
+            Standing = standing,
         };
     }
 

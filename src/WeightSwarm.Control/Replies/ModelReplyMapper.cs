@@ -106,8 +106,10 @@ internal static class ModelReplyMapper
         var counter = new SliceReplicaCounter(view, now);
         var counted = ColocatedSliceRange.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)
             .Where(copy => copy.Counted).Select(copy => copy.Node).ToHashSet();
+        var conditions = new HolderConditions(view, now);
         return model.Holders.Select(holder =>
         {
+            var condition = conditions.Get(holder);
             var node = view.Nodes.GetValueOrDefault(holder.Node);
             var unmountedMs = holder.Unavailable.IsEmpty ? 0 : Math.Max(1, now.UnixMs - holder.UnavailableSinceMs);
             return new HolderInfo
@@ -117,6 +119,7 @@ internal static class ModelReplyMapper
                 Slices = (uint)holder.Verified.Count,
                 Online = unmountedMs == 0 && (holder.Node == view.Self || node is { AbsentSinceMs: null }),
                 Counted = counted.Contains(holder.Node),
+                Condition = condition == HolderCondition.None ? "" : condition.ToName(),
                 InPlace = holder.InPlace,
                 AbsentS = (ulong)(Math.Max(unmountedMs, node?.GetAbsentMs(now) ?? 0) / 1000),
             };

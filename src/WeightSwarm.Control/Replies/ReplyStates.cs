@@ -48,11 +48,23 @@ public enum DependencyState
     Partial,
 }
 
-/// <summary>Whether a member's replicas count, as <c>members</c> and <c>peers</c> report it.</summary>
+/// <summary>
+/// Whether a member's replicas count, as <c>members</c> and <c>peers</c> report it. From <see cref="Unconfirmed"/> on,
+/// none of them does.
+/// </summary>
 public enum ReportedStanding
 {
     /// <summary>The member's replicas count.</summary>
     Counted,
+
+    /// <summary>The member's replicas count within the limit for nodes on probation.</summary>
+    Probation,
+
+    /// <summary>One of its copies awaits its first audit, or it has stopped answering audits.</summary>
+    Unchecked,
+
+    /// <summary>The member is paused or at its monthly cap, so it counts like one that is offline.</summary>
+    Paused,
 
     /// <summary>Other members have not confirmed its location.</summary>
     Unconfirmed,

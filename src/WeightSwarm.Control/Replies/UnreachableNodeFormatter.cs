@@ -16,6 +16,7 @@ public static class UnreachableNodeFormatter
     public const string NoPath = "no-path";
 
     private const string Offline = "offline", CutOff = "cut-off", DiskMissing = "disk-missing";
+    private const string Paused = "paused", Unchecked = "unchecked";
 
     /// <summary>Formats the nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
     public static string FormatHolders(IReadOnlyCollection<string> nodes) =>
@@ -47,6 +48,7 @@ public static class UnreachableNodeFormatter
             NoPath => "no path",
             Offline => "offline",
             DiskMissing => "disk missing",
+            Paused or Unchecked => holder.Reason,
             _ => "not connected",
         });
         return $"cannot be restored here now, because no copy can be reached{parts} " +
@@ -66,6 +68,8 @@ public static class UnreachableNodeFormatter
             UnreachableReason.NoPath => NoPath,
             UnreachableReason.Offline => Offline,
             UnreachableReason.DiskMissing => DiskMissing,
+            UnreachableReason.Paused => Paused,
+            UnreachableReason.Silent => Unchecked,
             _ => CutOff,
         },
     };

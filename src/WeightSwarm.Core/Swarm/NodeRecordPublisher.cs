@@ -72,8 +72,8 @@ internal sealed class NodeRecordPublisher(
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
     /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name,
-    /// a drain, a missing disk, a change of findability, a housemate that changes a count, and the deletion of the last
-    /// withdrawn model, which ends the advice to delete it.
+    /// a drain, a pause, a missing disk, a change of findability, a housemate that changes a count, and the deletion of
+    /// the last withdrawn model, which ends the advice to delete it.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -85,7 +85,7 @@ internal sealed class NodeRecordPublisher(
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
             || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate
             || body.Unfindable != _published.Unfindable || body.FindableGateway != _published.FindableGateway
-            || body.DiskMissing != _published.DiskMissing
+            || body.DiskMissing != _published.DiskMissing || body.PausedSinceMs != _published.PausedSinceMs
             || (body.WithdrawnBytes, _published.WithdrawnBytes) is (0, > 0);
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
@@ -134,6 +134,7 @@ internal sealed class NodeRecordPublisher(
             OffersRelay = self.OffersRelay,
             Unfindable = self.IsUnfindable,
             FindableGateway = self.HasFindableGateway,
+            PausedSinceMs = (ulong)self.PausedSinceMs,
             UsualAbsenceS = (uint)(self.UsualAbsenceMs / 1000),
         };
         node.Declines.AddRange(DeclineRuleCodec.EncodeWithinLimits(self.Declines));

@@ -56,6 +56,10 @@ internal sealed class SwarmComponents
             Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
             new SurplusTimers(Outbox, dependencies.SurplusTimers), new ReleasePacer());
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
+        // The holders must not be able to predict which slices they are asked for.
+        var auditSeed = BinaryPrimitives.ReadUInt64LittleEndian(
+            Hash256.Compute([.. "weightswarm/holder-audits/1\0"u8, .. dependencies.Secret.Span]).ToArray());
+        Holders = new HolderAuditor(Self, Views, Records, Outbox, new SplitMix64(auditSeed));
         Progress = new DownloadProofChallenger(Outbox, Views, dependencies.Secret);
 
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
@@ -110,5 +114,7 @@ internal sealed class SwarmComponents
     public ReplicationState Replication { get; }
     public ReleaseManager Releases { get; }
     public AuditRunner Audits { get; }
+
+    public HolderAuditor Holders { get; }
     public DownloadProofChallenger Progress { get; }
 }

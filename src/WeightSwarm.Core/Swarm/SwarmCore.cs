@@ -187,6 +187,7 @@ public sealed class SwarmCore
         _ticks.OnRecord(received.Record);
         _plan.OnRecord(received.Record, now);
         _parts.FetchGate.OnRecord(received.Record, now);
+        _parts.Holders.OnRecord(received.Record);
         if (_incoming.Apply(received, now)) _parts.Republish();
     }
 

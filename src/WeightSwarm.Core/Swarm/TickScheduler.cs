@@ -104,9 +104,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         due = Math.Min(due, parts.Leases.GetNextDueMs());
         due = Math.Min(due, parts.Replication.GetNextDueMs(timings, !parts.Health.HasRecovered, now));
         if (parts.Releases.IsBusy || parts.FetchGate.IsWaitingForPeers(now)) return now.MonotonicMs;
-        due = Math.Min(due, parts.Audits.GetReportDueMs(timings));
-        due = Math.Min(due, parts.Progress.NextDueMs);
-        if (!isQuiet) due = Math.Min(due, audits.NextDueMs);
+        due = Math.Min(due, audits.GetNextDueMs(now));
         return Math.Min(due, plan.GetNextDueMs(now));
     }
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
 /// Periodically tells the <see cref="JumpResistantClock"/> whether peers agree with this node's system time, so that
-/// a wrong clock cannot cause early deletions. Also records when the machine was off or asleep.
+/// a wrong clock cannot cause early deletions. Also records when the node was away.
 /// </summary>
 internal sealed class ClockAgreementMonitor(
     NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock)
@@ -18,9 +18,7 @@ internal sealed class ClockAgreementMonitor(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         var snapshot = await swarm.GetSnapshotAsync(stopping);
-        var usualMs = store.Absences.UsualMs;
-        store.Absences.Observe(Clock.Now.UnixMs);
+        description.RecordUptime();
         store.Deadlines.Update(snapshot is { IsCaughtUp: true } ? snapshot.Now.UnixMs : null);
-        if (store.Absences.UsualMs != usualMs) description.Refresh();
     }
 }

@@ -17,7 +17,7 @@ internal sealed record SiteCapacity(int Nodes, decimal DonatedBytes, long Needed
         // An offline node counts for as long as its copies do, so that the totals do not change every night.
         var nodes = view.Nodes.Values
             .Where(node => node is { IsCounted: true, Draining: false })
-            .Where(node => node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs).ToList();
+            .Where(node => node.GetAwayMs(now) <= view.Policy.Timings.GraceMs).ToList();
         return new(
             nodes.Count, nodes.Sum(node => (decimal)node.DonatedBytes), SpaceShortfallCalculator.Compute(view, now))
         {

@@ -13,6 +13,9 @@ internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRi
 {
     public CatalogueEntry Entry => Site.Entry;
 
+    /// <summary>A phrase such as "2 paused, 1 unchecked" about the model's holders; may be empty.</summary>
+    public string Conditions { get; init; } = "";
+
     /// <summary>Groups models by name. Each group starts with what the name leads to, and then the newest.</summary>
     public static List<ListedModel> Sort(IEnumerable<ListedModel> models) =>
     [
@@ -118,7 +121,11 @@ internal static class SiteListing
                 && only.ModelId == entry.ModelId;
             return new(
                 site, isUnique ? name : entry.ModelId.ToString(), health is not null && atRisk.Contains(entry.ModelId),
-                model.Holders.Any(holder => holder.Node == view.Self && holder.Verified.Count == entry.Slices));
+                model.Holders.Any(holder => holder.Node == view.Self && holder.Verified.Count == entry.Slices))
+            {
+                Conditions =
+                    HolderConditionFormatter.FormatCounts(health?.Conditions.Select(one => one.Condition) ?? []),
+            };
         }
     }
 }

@@ -69,7 +69,7 @@ internal static class SiteModelList
             <p class="small">{details}</p></div>
             {(isAlone ? Html.Of($"""
                 <p class="copies">{SitePages.FormatCopies(main.Site)}
-                <span>{SitePages.FormatHealth(main.Site)}</span></p>
+                <span>{SitePages.FormatHealth(main)}</span></p>
                 """) : Html.Of($"""
                 <p class="copies">{Plural.Format(versions.Count, "revision")}</p>
                 <ul class="versions">{Html.Each(versions, RenderVersion)}</ul>
@@ -81,7 +81,7 @@ internal static class SiteModelList
         <li data-words="{ListWords(model)}" data-hashes="{ListHashes(model)}">
         <a href="{model.GetPath(SitePages.Index)}">{FormatVersion(model)}</a>
         <span class="small">{SitePages.FormatDate(model.Site.AddedMs)} · {SitePages.FormatCopies(model.Site)},
-        {Join(SitePages.FormatHealth(model.Site), model.Site.IsVanished ? SitePages.FormatOrigin(model.Site) : "")}
+        {Join(SitePages.FormatHealth(model), model.Site.IsVanished ? SitePages.FormatOrigin(model.Site) : "")}
         </span></li>
         """);
 

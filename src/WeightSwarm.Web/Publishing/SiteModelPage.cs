@@ -28,7 +28,7 @@ internal static class SiteModelPage
             <section class="answer site-answer"><h1><bdi>{commit.Model}</bdi></h1>
             {(site.IsVanished ? Html.Of($"""<p class="lead gone">{SitePages.FormatOrigin(site)}.</p>""") : Html.None)}
             <p class="lead">{Summarise(commit, card.Task)}</p>
-            <p class="small">{SitePages.FormatCopies(site)} on {pages.Date}: {SitePages.FormatHealth(site)}.
+            <p class="small">{SitePages.FormatCopies(site)} on {pages.Date}: {SitePages.FormatHealth(model)}.
             That says nothing about whether the model is harmless to run.</p>
             </section>
             <div class="stack">

@@ -98,7 +98,7 @@ internal sealed class SiteModelWriter(
             site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
             proofs.FindRejection(entry.FirstCommit), proofs.FindMismatch(entry.GetLatestCommit()),
             model.IsStoredHere, cards.HasCard(entry), SiteModelList.FormatVersion(model),
-            SiteModelPage.RenderRelatives(model), string.Join(' ', model.Gateways));
+            SiteModelPage.RenderRelatives(model), string.Join(' ', model.Gateways), model.Conditions);
         if (published is not null && folder.Record[page] == ComputeStamp(published))
             return WithLinks(published.Magnet, published.Version1Magnet);
 

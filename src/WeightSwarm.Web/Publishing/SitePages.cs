@@ -35,13 +35,17 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
     public static string FormatCopies(SiteModel model) => model.Health == SiteListing.Unknown
         ? "Copies not counted" : $"{model.Copies} of {Plural.Format(model.Target, "copy", "copies")}";
 
-    /// <summary>Words the risk of loss. On a download page, "safe" would read as a verdict on malware.</summary>
-    public static string FormatHealth(SiteModel model) => model.Health switch
+    /// <summary>Words the risk of loss, and says how many copies are paused, unchecked or on probation.</summary>
+    public static string FormatHealth(ListedModel model) =>
+        FormatRisk(model.Site) + (model.Conditions.Length > 0 ? $" ({model.Conditions})" : "");
+
+    // On a download page, "safe" would read as a verdict on malware.
+    private static string FormatRisk(SiteModel model) => model.Health switch
     {
         "safe" => "fully preserved",
         "thin" => "needs more copies",
         "endangered" or "critical" => "at risk of loss",
-        "unreachable" => "copies offline",
+        "unreachable" => "copies unreachable",
         "lost" => "no complete copy",
         _ => "availability unknown",
     };

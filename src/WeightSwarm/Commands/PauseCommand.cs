@@ -45,8 +45,8 @@ internal static class PauseCommand
             return;
         }
         foreach (var reason in reply.Reasons) text.Line($"Paused {reason.Text}: {reason.Remedy}.");
-        text.Line("Uploads, downloads and checks are suspended. Stored copies are kept, and the network still counts " +
-            "them.");
+        text.Line("Uploads, downloads and checks are suspended. Stored copies are kept, and count as if this node " +
+            "were off.");
         if (reply.ModelsOnlyHere > 0)
             text.Line("This node has the only complete online copy of " +
                 $"{Plural.Format(reply.ModelsOnlyHere, "model")}; others cannot download " +

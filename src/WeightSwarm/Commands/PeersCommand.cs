@@ -20,7 +20,8 @@ internal static class PeersCommand
         var reply = await session.CallAsync(daemon => daemon.Client.PeersAsync(new(), daemon.Unary()));
         session.Print(reply, text => WriteText(text, reply));
         if (reply.Peers.Count(
-            peer => peer.Standing.Length > 0 && peer.GetStanding() != ReportedStanding.Counted) is > 0 and var count)
+            peer => peer is { Standing.Length: > 0 } && peer.GetStanding() is not < ReportedStanding.Unconfirmed)
+            is > 0 and var count)
             session.PrintHint($"Copies on {Plural.Format(count, "node")} do not count: weightswarm network members");
         return ExitCode.Ok;
     }
@@ -45,7 +46,10 @@ internal static class PeersCommand
                 DisplayFormatter.OrDash(peer.Address),
                 FormatLink(peer), peer.Connected
                     ? $"{peer.RttMs} ms" : "-", FormatNumber(peer.Score), DisplayFormatter.OrDash(peer.Version));
-        return text.IsTerminal ? table : table.WithColumn("NAME", [.. reply.Peers.Select(peer => peer.NodeName)]);
+        if (!text.IsTerminal) table = table.WithColumn("NAME", [.. reply.Peers.Select(peer => peer.NodeName)]);
+        else if (!reply.Peers.Any(peer => peer.GetStanding() > ReportedStanding.Counted)) return table;
+        return table.WithColumn(
+            text.IsTerminal ? "COPIES" : "STANDING", [.. reply.Peers.Select(peer => peer.Standing)]);
     }
 
     private static void WriteBans(TextOutput text, PeersReply reply)

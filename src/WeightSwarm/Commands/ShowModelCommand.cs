@@ -224,7 +224,10 @@ internal static class ShowModelCommand
             table.Add(
                 $"{text.FormatNode(holder.NodeName, holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
                 TableCell.FromNumber(holder.Slices), TableCell.FromNumber(holder.SlicesVerified),
-                holder.Counted ? "yes" : "no",
+                (holder.Counted ? "yes" : "no")
+                    + (text.IsTerminal && holder.Condition.Length > 0
+                        ? $", {HolderConditionFormatter.Format(holder)}"
+                        : ""),
                 holder.Online ? "online" : $"{DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
         text.Table(table);
         if (shown == holders.Count) return;

@@ -202,6 +202,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var copies = GetRemarksOnCopies(model, showsOnline: !isBrief);
         if (isBrief) copies = copies.Take(hasNetworkProblem && model.Online > 0 ? 0 : 1);
         if (model.Arriving is { } arrival) copies = [ModelStatusText.FormatArrival(arrival)];
+        if (HolderConditionFormatter.Describe(model) is { } conditions) copies = copies.Append(conditions);
         return copies.Concat(model.CommitNotes).Concat(GetRemarksOnFiles(model));
     }
 

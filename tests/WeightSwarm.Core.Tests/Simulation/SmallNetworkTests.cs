@@ -48,14 +48,14 @@ public sealed class SmallNetworkTests : IDisposable
         var first = Add(at: 1);
         _world.RunUntil("half is copied", Hour, 1000, () => _world.Metrics.TransferredBytes > GiB / 2);
         for (var model = 1; model < stalledModels; model++) Add(at: 1);
-        if (isCapped) _world.Nodes[1].IsPaused = true;
+        if (isCapped) _world.Nodes[1].PauseUnannounced();
         else _world.Stop(1, hostToo: true);
         _world.RunFor(Hour);
 
         var second = Add(at: 0);
         _world.RunUntil("the second model is copied", 15 * Minute, Minute, () => Holds(2, second));
 
-        if (isCapped) _world.Nodes[1].IsPaused = false;
+        if (isCapped) _world.Nodes[1].SetPaused(0);
         else _world.Start(1, 0);
         _world.RunUntil("all are copied", Day, Minute, () => _world.GetMinCopies() == 2);
         Assert.True(Holds(2, first));
@@ -99,7 +99,7 @@ public sealed class SmallNetworkTests : IDisposable
     public void StalledFetch_OfPinnedModel_GivesWay()
     {
         Start(nodes: 3, copies: 2, donors: [2]);
-        _world.Nodes[1].IsPaused = true;
+        _world.Nodes[1].UpBytesPerSecond = 0;
         var pinned = _world.AddModel(1, 0, slices: 3, GiB);
         _world.Nodes[2].Handle(new WeightSwarm.Core.Protocol.Messages.CoreInput.PinsChanged([pinned.ModelId]), default);
         _world.RunFor(Hour);
@@ -114,7 +114,7 @@ public sealed class SmallNetworkTests : IDisposable
     public void StalledFetch_WithNothingElseToDo_StaysOpen()
     {
         Start(nodes: 2, copies: 2, donors: [1]);
-        _world.Nodes[0].IsPaused = true;
+        _world.Nodes[0].UpBytesPerSecond = 0;
         _world.AddModel(0, 0, slices: 5, GiB);
 
         _world.RunFor(Day);
@@ -142,7 +142,7 @@ public sealed class SmallNetworkTests : IDisposable
         _world.RunUntil("data arrives", Hour, 1000, () => _world.Metrics.TransferredBytes > 0);
         if (fault == "slow") _world.Nodes[1].UpBytesPerSecond = 20_000;
         else if (fault == "asleep") _world.Nodes[1].Sleep(Day, countsSleep: true);
-        else _world.Nodes[1].IsPaused = true;
+        else _world.Nodes[1].PauseUnannounced();
         _world.RunFor(20_000);
 
         var second = _world.AddModel(0, models, slices: 1, GiB);
@@ -156,10 +156,11 @@ public sealed class SmallNetworkTests : IDisposable
     {
         Start(nodes: 3, copies: 2, donors: [2]);
         var model = _world.CreateEntry(0, slices: 8, GiB, copies: 0);
-        _world.Nodes[1].IsPaused = true;
         _world.PublishEntry(0, _world.Founder, model);
         _world.HoldInPlace(1, model, SliceSet.Create([0, 1, 2, 3]));
-        _world.RunFor(20_000);
+        _world.RunFor(5_000);
+        _world.Nodes[1].PauseUnannounced();
+        _world.RunFor(15_000);
 
         _world.HoldInPlace(0, model, SliceSet.Create([4, 5, 6, 7]));
 
@@ -264,7 +265,7 @@ public sealed class SmallNetworkTests : IDisposable
     public void FetchesThatKeepFailing_HoldUpNoOtherModel()
     {
         Start(nodes: 3, copies: 2, donors: [2], fetchTimeoutMs: 15_000);
-        _world.Nodes[1].IsPaused = true;
+        _world.Nodes[1].PauseUnannounced();
         for (var model = 0; model < 10; model++) Add(at: 1);
         _world.RunFor(Hour);
 

@@ -33,29 +33,34 @@ internal sealed class Audits(SimWorld world)
         var (there, back) = (NextDelayMs(), NextDelayMs());
         world.In(there, () =>
         {
-            var outcome = GetOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
+            var holder = world.GetNode(request.Copy.Holder);
+            var isSent = holder.Awake && world.Net.CanExchange(challenger.Number, holder.Number)
+                && world.Net.CanConnect(challenger.Number, holder.Number);
+            var outcome = isSent ? GetOutcome(holder, request.Copy) : StorageChallengeOutcome.Offline;
             world.In(outcome == StorageChallengeOutcome.Offline ? request.TimeoutMs - there : back, () =>
             {
-                if (challenger.Incarnation == incarnation) Complete(challenger, request, outcome);
+                if (challenger.Incarnation == incarnation) Complete(challenger, request, outcome, isSent);
             });
         });
     }
 
-    private void Complete(SimNode challenger, CoreOutput.AuditChallengeRequest request, StorageChallengeOutcome outcome)
+    private void Complete(
+        SimNode challenger, CoreOutput.AuditChallengeRequest request, StorageChallengeOutcome outcome, bool wasSent)
     {
         Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
         if (outcome == StorageChallengeOutcome.Proven) LeavesProven += request.Leaves;
         Ended?.Invoke(challenger, request.Copy, outcome);
-        challenger.Handle(new CoreInput.AuditEnded(
-            request.Copy, request.Nonce, outcome, outcome == StorageChallengeOutcome.Failed
-                ? "wrong data" : ""), EventKind.Audit);
+        var fault = outcome == StorageChallengeOutcome.Failed ? "wrong data" : "";
+        challenger.Handle(
+            new CoreInput.AuditEnded(request.Copy, request.Nonce, outcome, fault) { WasSent = wasSent },
+            EventKind.Audit);
     }
 
-    private StorageChallengeOutcome GetOutcome(SimNode challenger, SimNode holder, ReplicaKey copy)
+    private StorageChallengeOutcome GetOutcome(SimNode holder, ReplicaKey copy)
     {
-        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number) ||
-            !holder.Disk.IsAvailable((copy.Model, copy.Slice)))
+        if (holder.IsSilent || !holder.Disk.IsAvailable((copy.Model, copy.Slice)))
             return StorageChallengeOutcome.Offline;
+        if (holder.IsPaused) return StorageChallengeOutcome.Unknown;
         if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return StorageChallengeOutcome.Offline;
         if (Outsourcers.Contains(holder.Number)) return GetOutsourcedOutcome(holder, copy.Model, copy.Slice);
         if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return StorageChallengeOutcome.Failed;

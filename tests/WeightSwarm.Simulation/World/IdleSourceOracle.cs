@@ -43,7 +43,7 @@ internal sealed class IdleSourceOracle(SimWorld world, SimNode node)
         foreach (var holder in view.Find(model)?.Holders ?? [])
             if (((holder.Verified.Contains(slice) && !holder.Unavailable.Contains(slice))
                 || holder.Trash.Contains(slice))
-                && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null }
+                && view.Nodes.GetValueOrDefault(holder.Node) is { IsAway: false }
                 && !view.FailedAudits.ContainsKey(new(holder.Node, model, slice))
                 && world.FindNode(holder.Node) is { } source)
                 yield return source.Number;

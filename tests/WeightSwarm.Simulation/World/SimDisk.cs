@@ -63,6 +63,14 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
         else Audits.Remove(kept.Copy);
     }
 
+    public SortedDictionary<NodeId, HolderAuditHistory> Holders { get; } = [];
+
+    public void Save(CoreOutput.SaveHolderHistoryRequest kept)
+    {
+        if (kept.History is { } history) Holders[kept.Holder] = history;
+        else Holders.Remove(kept.Holder);
+    }
+
     /// <summary>The highest sequence number issued or skipped.</summary>
     public ulong LastSeq { get; set; }
 
@@ -221,6 +229,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
         (LastSeq, _savedPeers, HasNewStore) = (0, new SavedPeerState(), true);
         _reached.Clear();
         Audits.Clear();
+        Holders.Clear();
         _firstSeenMs.Clear();
         _verifiedMs.Clear();
         Suspect.Clear();

@@ -21,9 +21,9 @@ internal sealed class SimNode
 
     private readonly SimWorld _world;
     private SimKey _key;
-    private SwarmCore? _core;
+    private CoreDriver? _driver;
     private readonly WakeTimer _wake, _broadcast;
-    private long _firstTickMs;
+    private long _firstTickMs, _pausedSinceMs;
 
     public SimNode(SimWorld world, int number, long quotaBytes)
     {
@@ -50,7 +50,7 @@ internal sealed class SimNode
     public int Incarnation { get; private set; }
     /// <summary>Time of the last start, on the node's own clock.</summary>
     public long StartedUnixMs { get; private set; }
-    public bool Up => _core is not null;
+    public bool Up => _driver is not null;
     /// <summary>The declared autonomous system, or 0 for none.</summary>
     public uint Asn { get; set; }
     /// <summary>The declared country, or empty for none.</summary>
@@ -58,7 +58,13 @@ internal sealed class SimNode
     /// <summary>How long the node tells others that it is usually away.</summary>
     public long UsualAbsenceMs { get; set; }
     /// <summary>Whether transfers are paused, as at the monthly cap. The node still gossips.</summary>
-    public bool IsPaused { get; set; }
+    public bool IsPaused { get; private set; }
+
+    /// <summary>Whether the node serves nothing and proves nothing, without saying so.</summary>
+    public bool IsSilent { get; set; }
+
+    /// <summary>Whether the node is running, and sends the data and the proofs that it is asked for.</summary>
+    public bool Serves => Awake && !IsPaused && !IsSilent;
     public bool IsDraining { get; private set; }
 
     /// <summary>The owner's upload limit, or null for the full speed of the line.</summary>
@@ -77,7 +83,7 @@ internal sealed class SimNode
     public bool Asleep { get; private set; }
     /// <summary>Addresses to try at the next start.</summary>
     public ImmutableArray<IPEndPoint> Bootstrap { get; set; } = [];
-    public SwarmCore Core => _core ?? throw new InvalidOperationException($"node {Number} is down");
+    public SwarmCore Core => _driver?.Core ?? throw new InvalidOperationException($"node {Number} is down");
     public Instant Now => Clock.GetInstant(_world.NowMs);
 
     /// <summary>Makes this node a clone of another, with its key and disk contents.</summary>
@@ -105,10 +111,12 @@ internal sealed class SimNode
             TrustsPeers = !_world.SerialiseFrames,
             SurplusTimers = Disk.SurplusTimers,
         };
-        _core = new SwarmCore(dependencies, Now);
+        var core = new SwarmCore(dependencies, Now);
+        _driver = _world.IdealGossip is null ? new CoreDriver(core) : new GossipFreeDriver(core);
         _firstTickMs = _world.NowMs + _world.Random.NextBelow(_world.TickMs);
         Handle(new CoreInput.SavedPeersLoaded(Disk.SavedPeers), EventKind.Start);
-        if (Disk.Audits.Count > 0) Handle(new CoreInput.SavedAuditResultsLoaded([.. Disk.Audits]), EventKind.Start);
+        Handle(
+            new CoreInput.SavedAuditResultsLoaded([.. Disk.Audits]) { Holders = [.. Disk.Holders] }, EventKind.Start);
         Handle(new CoreInput.RecordsRestored([.. Disk.Records.Select(r => r.Bytes)]), EventKind.Start);
         UpdateDescription();
         Transfers.ReportCapacity();
@@ -120,6 +128,7 @@ internal sealed class SimNode
         if (!Disk.Mounted) ReportUnavailable(Disk.Recorded);
         Handle(new CoreInput.StartupLoadCompleted(), EventKind.Start);
         Reverifier.Start();
+        _world.IdealGossip?.OnStarted(this);
         if (Bootstrap.Length > 0) Handle(new CoreInput.BootstrapRequested(Bootstrap), EventKind.Start);
     }
 
@@ -146,7 +155,8 @@ internal sealed class SimNode
         _world.Log.Add(_world.NowMs, Number, EventKind.Stop);
         _world.Log.Trace(_world.NowMs, Number, torn is not null ? "loses power" : hostToo ? "goes down" : "is killed");
         Incarnation++;
-        _core = null;
+        _driver = null;
+        _world.IdealGossip?.OnStopped(this);
         CancelTimers();
         if (Asleep) Clock.WakeUp(_world.NowMs, countsSleep: true);
         Asleep = false;
@@ -194,6 +204,20 @@ internal sealed class SimNode
             : [new FreeUpSpaceRequest("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
 
+    /// <summary>Pauses the node as of a time on its own clock, or resumes it if that is 0.</summary>
+    public void SetPaused(long sinceUnixMs) => SetPaused(sinceUnixMs > 0, sinceUnixMs);
+
+    /// <summary>Pauses the node as version 0.8 does, which only stops offering space and relaying.</summary>
+    public void PauseUnannounced() => SetPaused(isPaused: true, announcedUnixMs: 0);
+
+    private void SetPaused(bool isPaused, long announcedUnixMs)
+    {
+        (IsPaused, _pausedSinceMs) = (isPaused, announcedUnixMs);
+        if (!Awake) return;
+        UpdateDescription(IsDraining);
+        Transfers.ReportCapacity();
+    }
+
     public void UpdateDescription(bool draining = false)
     {
         IsDraining = draining;
@@ -207,25 +231,45 @@ internal sealed class SimNode
             UsesRelays = _world.Net.HasRelays,
             OffersRelay = _world.Net.HasRelays && port > 0 && !IsPaused,
             UsualAbsenceMs = UsualAbsenceMs,
+            PausedSinceMs = _pausedSinceMs,
         }), EventKind.Start);
     }
 
     public void Receive(SessionId session, Frame frame, int size)
     {
         Hostile?.OnFrame(session, frame);
-        if (_core is null) return;
+        if (_driver is null) return;
         _world.Log.Add(_world.NowMs, Number, EventKind.Frame,
             session.Value << 24 | (long)frame.KindCase << 18 | (uint)size & 0x3FFFF);
-        Execute(_core.Handle(new CoreInput.FrameArrived(session, frame), Now));
+        Execute(_driver.Handle(new CoreInput.FrameArrived(session, frame), Now));
+        ScheduleTick();
+    }
+
+    /// <summary>Delivers a record from <see cref="IdealGossip"/>, if this node is running.</summary>
+    public void Receive(Record record)
+    {
+        if (_driver is not GossipFreeDriver driver) return;
+        foreach (var output in driver.Receive(record, Now))
+            if (output is CoreOutput.SaveRecordRequest save) Persist(save.Record);
+            else Execute(output);
+        ScheduleTick();
+    }
+
+    /// <summary>Lets <see cref="IdealGossip"/> tell a running core what its gossip would have found out.</summary>
+    public void Amend(Action<SwarmComponents> change)
+    {
+        if (_driver is not GossipFreeDriver driver) return;
+        change(driver.Parts);
+        driver.RequestTick();
         ScheduleTick();
     }
 
     public void Handle(CoreInput input, EventKind kind)
     {
         Hostile?.OnConnectionEvent(input);
-        if (!Up) return;
+        if (_driver is null) return;
         _world.Log.Add(_world.NowMs, Number, kind);
-        Execute(Core.Handle(input, Now));
+        Execute(_driver.Handle(input, Now));
         ScheduleTick();
     }
 
@@ -255,26 +299,26 @@ internal sealed class SimNode
 
     private void Tick()
     {
-        if (_core is null || Asleep) return;
-        if (!_world.AlwaysTick && !_core.IsDue(Now))
+        if (_driver is null || Asleep) return;
+        if (!_world.AlwaysTick && !_driver.IsDue(Now))
         {
             ScheduleTick();
             return;
         }
-        var (plan, started) = (_core.Plan, Stopwatch.GetTimestamp());
-        var outputs = _core.Handle(_tickInput, Now);
-        _world.Metrics.OnTick(ReferenceEquals(plan, _core.Plan) ? null : Stopwatch.GetElapsedTime(started));
+        var (plan, started) = (Core.Plan, Stopwatch.GetTimestamp());
+        var outputs = _driver.Handle(_tickInput, Now);
+        _world.Metrics.OnTick(ReferenceEquals(plan, Core.Plan) ? null : Stopwatch.GetElapsedTime(started));
         Execute(outputs);
-        if (_core is null) return;
+        if (_driver is null) return;
         Oracle.AfterTick(this);
-        if (!ReferenceEquals(plan, _core.Plan)) new IdleSourceOracle(_world, this).Check();
+        if (!ReferenceEquals(plan, Core.Plan)) new IdleSourceOracle(_world, this).Check();
         ScheduleTick();
     }
 
     private void Broadcast()
     {
-        if (_core is null || Asleep) return;
-        Execute(_core.Handle(_broadcastInput, Now));
+        if (_driver is null || Asleep) return;
+        Execute(_driver.Handle(_broadcastInput, Now));
         ScheduleTick();
     }
 
@@ -290,11 +334,11 @@ internal sealed class SimNode
     /// </summary>
     private void ScheduleTick()
     {
-        if (_core is null || Asleep) return;
-        var broadcast = _core.NextBroadcastMs;
+        if (_driver is null || Asleep) return;
+        var broadcast = Core.NextBroadcastMs;
         if (broadcast != long.MaxValue)
             _broadcast.ScheduleAt(_world, Math.Max(_world.NowMs + 1, Clock.ToTrueMs(broadcast)));
-        var wanted = _world.AlwaysTick ? 0 : _core.NextWakeMs;
+        var wanted = _world.AlwaysTick ? 0 : _driver.NextWakeMs;
         if (wanted == long.MaxValue) return;
         var earliest = Math.Max(_world.NowMs + 1, Clock.ToTrueMs(wanted));
         var ticks = Math.Max(0, earliest - _firstTickMs + _world.TickMs - 1) / _world.TickMs;
@@ -355,7 +399,10 @@ internal sealed class SimNode
                 _world.Metrics.OnClosed(close.Reason);
                 _world.Net.Close(Number, close.Session, close.Reason);
                 break;
-            case CoreOutput.SaveRecordRequest persist: Persist(persist.Record); break;
+            case CoreOutput.SaveRecordRequest persist:
+                Persist(persist.Record);
+                _world.IdealGossip?.Broadcast(this, persist.Record);
+                break;
             case CoreOutput.DeleteRecordRequest forget: Forget(forget.Record); break;
             case CoreOutput.StartFetchRequest start: Transfers.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetchRequest stop: Transfers.Stop(stop.Model, stop.Slice); break;
@@ -364,6 +411,7 @@ internal sealed class SimNode
             case CoreOutput.AuditChallengeRequest request: _world.Audits.Challenge(this, request); break;
             case CoreOutput.DownloadProofChallengeRequest request: _world.Progress.Challenge(this, request); break;
             case CoreOutput.SaveAuditHistoryRequest kept: Disk.Save(kept); break;
+            case CoreOutput.SaveHolderHistoryRequest kept: Disk.Save(kept); break;
             case CoreOutput.SaveSurplusTimersRequest save: Disk.SurplusTimers[save.Model] = save.SinceMs; break;
             case CoreOutput.TrashSliceRequest release: _world.Releases.Release(this, release); break;
             case CoreOutput.AnchorPeersChanged anchors: Disk.Save(anchors.Anchors); break;

@@ -68,6 +68,9 @@ internal sealed class SimWorld : IDisposable
     public bool AlwaysTick { get; set; }
     /// <summary>Whether frames are serialised and parsed, as on a real network, instead of passed as objects.</summary>
     public bool SerialiseFrames { get; set; }
+    /// <summary>What stands in for gossip; null if the nodes really gossip. Set it before any node starts.</summary>
+    public IdealGossip? IdealGossip { get; set; }
+
     /// <summary>Called whenever a core starts a fetch.</summary>
     public Action<SimNode, Hash256, int>? FetchStarted { get; set; }
     /// <summary>Called whenever a node receives bytes of a model's slice.</summary>
@@ -169,6 +172,11 @@ internal sealed class SimWorld : IDisposable
     public void PublishCharter(int at, params Curator[] curators) => Publish(
         at, Founder, RecordKind.Charter, [],
         RecordBodyCodec.MapCharter(new Charter("simulation", [.. curators], Policy)));
+
+    /// <summary>Publishes a charter that names the founder's node, which is thereby approved.</summary>
+    public void PublishCharter(int at, NodeId founderNode) => Publish(
+        at, Founder, RecordKind.Charter, [],
+        RecordBodyCodec.MapCharter(new Charter("simulation", [], Policy) { FounderNode = founderNode }));
 
     /// <summary>Catalogues a model with the founder's key, at a node that holds it in place.</summary>
     public CatalogueEntry AddModel(int at, int number, int slices, long sliceBytes, int copies = 0) =>

@@ -256,7 +256,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
 
     public bool CanServe(SimNode other, (Hash256 Model, int Slice) key) =>
         other != node && other.Awake && node.Awake && world.Net.CanConnect(node.Number, other.Number) &&
-        !other.IsPaused && !node.IsPaused && other.Disk.CanServe(key);
+        !other.IsPaused && !other.IsSilent && !node.IsPaused && other.Disk.CanServe(key);
 
     private void End((Hash256 Model, int Slice) key)
     {

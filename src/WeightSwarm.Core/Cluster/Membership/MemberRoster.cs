@@ -33,8 +33,10 @@ public sealed record MemberRoster(Charter? Charter, MemberList Listed, Immutable
     public bool IsBlocked(NodeId node) => Listed.Blocked.Contains(node) || BlockedHere.Contains(node);
 
     /// <summary>Whether a member is the founder's node, a curator or approved by one, and is not blocked.</summary>
-    public bool IsApproved(NodeId node) => !IsBlocked(node)
-        && (Listed.Approved.Contains(node) || Charter?.FounderNode == node || Charter?.FindCurator(node) is not null);
+    public bool IsApproved(NodeId node) => !IsBlocked(node) && (Listed.Approved.Contains(node) || IsCurator(node));
+
+    /// <summary>Whether a member is the founder's node or a curator.</summary>
+    public bool IsCurator(NodeId node) => Charter?.FounderNode == node || Charter?.FindCurator(node) is not null;
 
     /// <summary>Returns a member's standing, leaving its location aside.</summary>
     public MemberStanding GetStanding(NodeId node) =>

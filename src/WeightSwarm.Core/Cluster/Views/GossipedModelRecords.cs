@@ -15,6 +15,12 @@ internal sealed class GossipedModelRecords
     /// <summary>The cached result of the entries and commits; null if it is stale or the model is not listed.</summary>
     public EffectiveCatalogueEntry? Listing { get; set; }
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
+
+    /// <summary>When each of the <see cref="Holdings"/> began to list slices, on the local monotonic clock.</summary>
+    public SortedDictionary<NodeId, long> HeldSinceMs { get; } = [];
+
+    /// <summary>The nodes that have passed an audit of the model.</summary>
+    public SortedSet<NodeId> Proved { get; } = [];
     /// <summary>The downloads of the model's slices that nodes have announced and not yet ended.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each fetch claim, including cancelled ones.</summary>

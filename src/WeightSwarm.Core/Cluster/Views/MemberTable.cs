@@ -25,6 +25,9 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
+    // Outlasts a member's record, or going offline for a while would end a silence.
+    private readonly SortedDictionary<NodeId, (long SinceMs, long ProvedMs)> _silences = [];
+
     public MemberAdmissionTracker Admission => field ??= new(self, GetObserved);
 
     public MemberRoster Roster { get; private set; } = new(null, new MemberList([], []), []);
@@ -195,6 +198,16 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         RecordDeparture();
     }
 
+    /// <summary>Sets or ends a node's silence, and returns whether that is a change.</summary>
+    internal bool SetSilence(NodeId node, (long SinceMs, long ProvedMs)? silence)
+    {
+        if (_silences.TryGetValue(node, out var known) ? known == silence : silence is null) return false;
+        if (silence is { } times) _silences[node] = times;
+        else _silences.Remove(node);
+        _changed.Add(node);
+        return true;
+    }
+
     /// <summary>Marks a member's cached snapshot as stale, for example after it abandoned too many fetches.</summary>
     internal void Invalidate(NodeId node) => _changed.Add(node);
 
@@ -241,6 +254,8 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         if (location is { CountsLast: true } or { Housemates.IsEmpty: false })
             view = view with { Housemates = location.Housemates, CountsLast = location.CountsLast };
         if (probationEndMs is not null) view = view with { ProbationEndMs = probationEndMs };
+        if (_silences.TryGetValue(view.Id, out var silence) && Roster.Charter is { Policy.Timings: var timings })
+            view = view with { Silence = new(silence.SinceMs, silence.ProvedMs, silence.ProvedMs + timings.GraceMs) };
         return standing == MemberStanding.Counted ? view : view with { Standing = standing, AcceptsNothingNew = true };
     }
 
@@ -283,6 +298,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         AcceptsNothingNew = node.AcceptsNothingNew,
         Declines = DeclineRuleCodec.Decode(node),
         StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
+        PausedSinceMs = (long)Math.Min(node.PausedSinceMs, 1UL << 53),
         UsualAbsenceMs = Math.Min(node.UsualAbsenceS * 1000L, TimingProfile.Real.GraceMs),
     };
 }

@@ -40,6 +40,10 @@ public sealed record SwarmView
     /// holder and a node with space may not be online together again for days.
     /// </summary>
     internal bool IsSmall => Nodes.Count <= 16;
+
+    /// <summary>The time within which every node has had its turn to audit a new holding, in milliseconds.</summary>
+    internal long AuditTurnsMs => IsSmall ? 0 : Nodes.Count * Policy.Timings.AuditTurnMs;
+
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelView> Models
     {
@@ -160,7 +164,21 @@ public sealed record NodeView
     public long? AbsentSinceMs { get; init; }
 
     /// <summary>
-    /// How long the member's machine is regularly off or asleep, by its own account (<see cref="AbsenceHistory"/>).
+    /// When a paused member last served, in Unix milliseconds by its own clock; 0 if it is not paused.
+    /// </summary>
+    public long PausedSinceMs { get; init; }
+
+    /// <summary>Whether the member says that it serves nothing: it is paused, or at its monthly cap.</summary>
+    public bool IsPaused => PausedSinceMs > 0;
+
+    /// <summary>The period in which the member has left this node's audits unanswered; null if it answers.</summary>
+    public AuditSilence? Silence { get; init; }
+
+    /// <summary>Whether the member cannot serve its copies, because it is offline, paused or silent.</summary>
+    public bool IsAway => AbsentSinceMs is not null || IsPaused || Silence is not null;
+
+    /// <summary>
+    /// How long the member is regularly off, asleep or paused, by its own account (<see cref="AbsenceHistory"/>).
     /// It is 0 for a machine that is always on and for a new member.
     /// </summary>
     public long UsualAbsenceMs { get; init; }
@@ -175,7 +193,23 @@ public sealed record NodeView
     public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
 
     /// <summary>Whether the member is offline, but for no longer than it regularly is.</summary>
-    public bool IsAwayAsUsual(Instant now) => AbsentSinceMs is not null && GetAbsentMs(now) <= UsualAbsenceMs;
+    public bool IsOfflineAsUsual(Instant now) => AbsentSinceMs is not null && GetAbsentMs(now) <= UsualAbsenceMs;
+
+    /// <summary>Whether the member is away, but for no longer than it regularly is.</summary>
+    public bool IsAwayAsUsual(Instant now) => IsAway && GetAwayMs(now) <= UsualAbsenceMs;
+
+    /// <summary>Returns how long the member has been <see cref="IsAway"/>; 0 while it serves.</summary>
+    public long GetAwayMs(Instant now) =>
+        Math.Max(GetAbsentMs(now), Math.Max(GetPausedMs(now), Silence?.GetAwayMs(now) ?? 0));
+
+    /// <summary>
+    /// Returns how long the member has been paused; 0 if it is not. A date from a clock that was ahead must not keep
+    /// its copies counted until that date.
+    /// </summary>
+    public long GetPausedMs(Instant now) => IsPaused ? Math.Max(1, Math.Abs(now.UnixMs - PausedSinceMs)) : 0;
+
+    /// <summary>Returns the member as it would be if it were no longer away.</summary>
+    public NodeView AsReturned() => this with { AbsentSinceMs = null, PausedSinceMs = 0, Silence = null };
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
     public long GetAbsentMs(Instant now) =>
@@ -244,6 +278,15 @@ public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet 
     public bool Waits { get; init; }
     /// <summary>Whether slices may be deleted without a replacement. Versions before 0.8 never rule that out.</summary>
     public bool MayHaveDeadline => !Releasing.IsEmpty && !Waits;
+    /// <summary>
+    /// When this holding was first seen, on the local monotonic clock, if it still needs its first audit; otherwise
+    /// null. This node's own holdings and those of approved members need none.
+    /// </summary>
+    public long? UncheckedSinceMs { get; init; }
+
+    /// <summary>Whether the holding is worth only a fetch claim, because it has yet to pass an audit.</summary>
+    public bool IsUnchecked => UncheckedSinceMs is not null;
+
     /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
     /// <summary>Verified model slices on an unavailable volume. Each counts like an offline node's replica.</summary>

@@ -121,6 +121,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 break;
             case RecordKind.Holding:
                 GetForUpdate(record).Holdings.Remove(record.Author);
+                GetForUpdate(record).HeldSinceMs.Remove(record.Author);
                 break;
             case RecordKind.Claim:
                 FetchClaimTracker.End(GetForUpdate(record), record, now);
@@ -190,6 +191,20 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         _failedAudits = copies;
         Version++;
+    }
+
+    /// <summary>Sets whether a node has passed an audit of a model.</summary>
+    public void SetProved(NodeId node, Hash256 model, bool isProved)
+    {
+        var records = _models.GetOrAdd(model);
+        var hasChanged = isProved ? records.Proved.Add(node) : records.Proved.Remove(node);
+        if (hasChanged && !Members.Roster.IsApproved(node)) Invalidate(records);
+    }
+
+    /// <summary>Sets the Unix times of a member's <see cref="AuditSilence"/>; null if it answers.</summary>
+    public void SetSilence(NodeId node, (long SinceMs, long ProvedMs)? silence)
+    {
+        if (Members.SetSilence(node, silence)) Version++;
     }
 
     internal FetchClaimProgress? FindAttempt(ReplicaKey claim) => _models.TryGetValue(claim.Model, out var records) &&
@@ -314,6 +329,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (body.Equals(known)) return;
         var records = GetForUpdate(record);
         records.Holdings[record.Author] = body;
+        if (known is not { Verified.IsEmpty: false }) records.HeldSinceMs[record.Author] = now.MonotonicMs;
         foreach (var node in _claims.Settle(records, record.Author, known, body, Timings, now))
             OnReliabilityChanged(node);
     }
@@ -388,7 +404,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (records.View is not null) return records.View;
         if (GetListing(records) is not { } choice) return null;
         var entry = choice.Entry;
-        var holders = records.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
+        var holders = records.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry, records))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
         var claims = records.Claims.Values.Where(c => c.Slice < entry.Slices);
         return records.View = new ModelView(entry, holders, [.. claims])
@@ -423,14 +439,19 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             model, [.. reports], Timings, node => holders.BinarySearch(node) is { Verified.IsEmpty: false });
     }
 
-    private static ModelSlicesOnNode CreateHolder(NodeId node, V1.Holding holding, CatalogueEntry entry) => new(
-        node, SliceSet.FromBitmap(holding.Verified.Span, entry.Slices),
-        SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
+    private ModelSlicesOnNode CreateHolder(
+        NodeId node, V1.Holding holding, CatalogueEntry entry, GossipedModelRecords records)
     {
-        IsPinned = holding.Pinned,
-        Waits = holding.Waits,
-        Trash = SliceSet.FromBitmap(holding.Trash.Span, entry.Slices),
-        Unavailable = SliceSet.FromBitmap(holding.Away.Span, entry.Slices),
-        UnavailableSinceMs = (long)holding.AwaySinceMs,
-    };
+        var verified = SliceSet.FromBitmap(holding.Verified.Span, entry.Slices);
+        var isBelieved = node == self || records.Proved.Contains(node) || Members.Roster.IsApproved(node);
+        return new(node, verified, SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
+        {
+            IsPinned = holding.Pinned,
+            Waits = holding.Waits,
+            UncheckedSinceMs = isBelieved || verified.IsEmpty ? null : records.HeldSinceMs[node],
+            Trash = SliceSet.FromBitmap(holding.Trash.Span, entry.Slices),
+            Unavailable = SliceSet.FromBitmap(holding.Away.Span, entry.Slices),
+            UnavailableSinceMs = (long)holding.AwaySinceMs,
+        };
+    }
 }

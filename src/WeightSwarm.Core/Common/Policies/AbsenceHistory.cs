@@ -1,12 +1,12 @@
 namespace WeightSwarm.Core.Common.Policies;
 
 /// <summary>
-/// The times when this machine was recently off or asleep. The node publishes how long it is usually away, so that
-/// other nodes can tell a laptop's night from a server's death. An absence is a gap between two calls of
-/// <see cref="Observe"/>, so call that at least every few minutes. Machines sleep in real time, so the limits are those
-/// of <see cref="TimingProfile.Real"/> in every network.
+/// The times when this node was recently off, asleep or paused. It publishes how long it is usually away, so that other
+/// nodes can tell a laptop's night from a server's death. An absence is a gap between two calls of
+/// <see cref="Observe"/>, so call that every few minutes while the node serves. Machines sleep in real time, so the
+/// limits are those of <see cref="TimingProfile.Real"/> in every network.
 /// </summary>
-/// <param name="AliveMs">Unix time at which the daemon was last seen running; 0 if never.</param>
+/// <param name="AliveMs">Unix time at which the node last served; 0 if never.</param>
 /// <param name="Absences">The Unix time at which each absence ended, and its length; oldest first.</param>
 public sealed record AbsenceHistory(long AliveMs, ImmutableArray<(long EndedMs, long LengthMs)> Absences)
 {
@@ -33,7 +33,7 @@ public sealed record AbsenceHistory(long AliveMs, ImmutableArray<(long EndedMs, 
     private static TimingProfile Timings => TimingProfile.Real;
 
     /// <summary>
-    /// Returns the history given that the daemon is running at this Unix time. Reboots are too short to count, and
+    /// Returns the history given that the node serves at this Unix time. Reboots are too short to count, and
     /// holidays too long: after the grace period, the node's replicas are replaced anyway.
     /// </summary>
     public AbsenceHistory Observe(long unixMs)

@@ -114,6 +114,18 @@ public sealed record TimingProfile(bool IsDrill)
     /// its announcement that it no longer has the slice to arrive.
     /// </summary>
     public long AuditConfirmMs { get; init; } = IsDrill ? 11 * Second : 15 * Minute;
+    /// <summary>
+    /// Mean time between two nodes' turns to audit a new holding in a large network. It is about as long as the first
+    /// result takes to reach the others.
+    /// </summary>
+    public long AuditTurnMs { get; init; } = IsDrill ? Second / 5 : 2 * Second;
+
+    /// <summary>Initial backoff after an audit that brought no proof; doubles each time.</summary>
+    public long AuditRetryMs { get; init; } = IsDrill ? Second / 4 : 15 * Second;
+
+    /// <summary>Minimum interval between a node's reports of the passed audits that others are waiting for.</summary>
+    public long PromptReportGapMs { get; init; } = IsDrill ? Second / 4 : 10 * Second;
+
     /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
     public long TrashMs { get; init; } = IsDrill ? Minute : 7 * Day;
     /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>

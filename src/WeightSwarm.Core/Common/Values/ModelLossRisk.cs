@@ -13,7 +13,7 @@ public enum ModelLossRisk
     Endangered,
     /// <summary>
     /// There are enough replicas to be safe or thin, but this node can read none of some slice, or for lack of a path
-    /// only one.
+    /// only one. Also if the only copies of a slice are paused or unchecked, however few they are.
     /// </summary>
     Unreachable,
     /// <summary>Some slice has at most one counted replica that is staying, and online or away as usual.</summary>

@@ -60,6 +60,9 @@ public sealed record AdvertisedNodeInfo(
     /// <summary>Whether the node answers searches by name for the models of other members.</summary>
     public bool HasFindableGateway { get; init; }
 
-    /// <summary>How long the machine is regularly off or asleep; 0 if it is always on or has no history yet.</summary>
+    /// <summary>How long the node is regularly off, asleep or paused; 0 if it never is or has no history yet.</summary>
     public long UsualAbsenceMs { get; init; }
+
+    /// <summary>When a paused node last served, in Unix milliseconds; 0 if it is not paused.</summary>
+    public long PausedSinceMs { get; init; }
 }

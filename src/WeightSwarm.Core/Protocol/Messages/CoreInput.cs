@@ -206,7 +206,11 @@ public abstract record CoreInput
 
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
     public sealed record AuditEnded(ReplicaKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
-        : CoreInput;
+        : CoreInput
+    {
+        /// <summary>False if the challenge never left this node, for lack of a connection or a local reason.</summary>
+        public bool WasSent { get; init; } = true;
+    }
 
     /// <summary>The result of asking another node to prove the download progress that it reported.</summary>
     public sealed record DownloadProofChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)
@@ -214,7 +218,11 @@ public abstract record CoreInput
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
     public sealed record SavedAuditResultsLoaded(IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Saved)
-        : CoreInput;
+        : CoreInput
+    {
+        /// <summary>The results for whole nodes.</summary>
+        public IReadOnlyList<KeyValuePair<NodeId, HolderAuditHistory>> Holders { get; init; } = [];
+    }
 
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashedSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;

@@ -90,6 +90,9 @@ public abstract record CoreOutput
     /// <summary>Save the audit results for a replica, or delete them if null.</summary>
     public sealed record SaveAuditHistoryRequest(ReplicaKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
+    /// <summary>Save the audit results for a whole node, or delete them if null.</summary>
+    public sealed record SaveHolderHistoryRequest(NodeId Holder, HolderAuditHistory? History) : CoreOutput;
+
     /// <summary>
     /// Move a slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas that other nodes
     /// proved. If <c>Unproven</c>, <see cref="FreeUpSpaceRequest.DeadlineUnixMs"/> passed without enough proofs, and

@@ -35,7 +35,7 @@ public static class RecordBodyCodec
                     IsValid(record.GetBody(V1.ReleaseIntent.Parser)),
                 RecordKind.Observation => record.Subject.Length == 32 &&
                     record.GetBody(V1.Observation.Parser) is not null,
-                // A report with a subject comes from a later version; it is forwarded but not interpreted.
+                // A report with a subject is forwarded even if it is invalid, because older versions do that.
                 RecordKind.AuditReport => !record.Subject.IsEmpty ||
                     AuditReportCodec.IsValid(record.GetBody(V1.AuditReport.Parser)),
                 RecordKind.Proposal => IsValid(record.GetBody(V1.Proposal.Parser), record.Subject),

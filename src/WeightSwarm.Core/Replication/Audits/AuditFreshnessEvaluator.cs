@@ -33,8 +33,8 @@ public enum ReplicaAuditStatus
 
 /// <summary>
 /// Determines which replicas were audited recently, either by this node or by an assigned auditor. Reports from
-/// unassigned nodes are ignored. A replica without a recent passed audit is "unaudited", but the planner still counts
-/// it. <paramref name="findReport"/> returns another node's audit report, or null.
+/// unassigned nodes are ignored. The result schedules audits and is shown to users; <see cref="HolderAuditor"/> decides
+/// what counts. <paramref name="findReport"/> returns another node's audit report, or null.
 /// </summary>
 public sealed class AuditFreshnessEvaluator(
     SwarmView view, Func<ReplicaKey, ReplicaAuditHistory> getHistory, Func<NodeId, Record?> findReport, Instant now)
@@ -125,7 +125,7 @@ public sealed class AuditFreshnessEvaluator(
                 auditors++;
                 if (findReport(auditor) is not { } report) continue;
                 passed = Math.Max(passed, AuditReportCodec.GetPassedMs(report, copy, timings));
-                mayBeOmitted |= report.GetBody(V1.AuditReport.Parser).Passes.Count == AuditReportCodec.MaxPasses;
+                mayBeOmitted |= AuditReportCodec.IsAtLimit(report);
             }
         return (passed, auditors, mayBeOmitted);
     }

@@ -17,6 +17,9 @@ internal enum AuditCause
     Denial,
     /// <summary>A follow-up to a failed audit of the same node.</summary>
     Failure,
+
+    /// <summary>The <see cref="HolderAuditor"/> lacks a proof. Such an audit is never queued.</summary>
+    MissingProof,
 }
 
 /// <summary>
@@ -60,6 +63,8 @@ internal sealed class AuditQueue
     public bool HasRoutineAudits => _turns > 0;
 
     public bool Contains(ReplicaKey copy) => _byCopy.ContainsKey(copy);
+
+    public bool IsChallenged(NodeId holder) => _holders.GetValueOrDefault(holder)?.IsChallenged ?? false;
 
     /// <summary>Whether a challenge to a node has timed out. Reset once the node has no pending audits.</summary>
     public bool HasTimedOut(NodeId holder) => _holders.GetValueOrDefault(holder)?.HasTimedOut ?? false;

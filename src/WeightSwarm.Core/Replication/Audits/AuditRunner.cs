@@ -47,7 +47,23 @@ internal sealed class AuditRunner(
     /// Monotonic time of the next audit work: finding replicas to audit, sending a challenge or saving results.
     /// </summary>
     public long NextDueMs => Math.Min(Math.Min(_finder?.NextMs ?? long.MaxValue, _saveDueMs),
-        _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
+        IsFull ? long.MaxValue : _queue.NextDueMs);
+
+    /// <summary>Whether so many challenges are open that no other may start.</summary>
+    public bool IsFull => _open.Count >= MaxConcurrent;
+
+    /// <summary>Whether a node has yet to answer a challenge. It gets one at a time.</summary>
+    public bool IsChallenging(NodeId holder) => _queue.IsChallenged(holder);
+
+    /// <summary>Whether an outcome belongs to a challenge that is still open.</summary>
+    public bool Awaits(CoreInput.AuditEnded ended) =>
+        _open.TryGetValue(ended.Copy, out var open) && open.Nonce == ended.Nonce;
+
+    /// <summary>
+    /// Asks for one block now, and does not retry. The runner must not be full or challenging the node.
+    /// </summary>
+    public void Challenge(ReplicaKey copy, SwarmView view, Instant now) =>
+        Send(new ScheduledAudit(copy, AuditCause.MissingProof, now.MonotonicMs, Leaves: 1), view.Policy.Timings, now);
 
     public void Restore(IEnumerable<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> saved)
     {
@@ -79,7 +95,7 @@ internal sealed class AuditRunner(
 
     public void Update(SwarmView view, Instant now)
     {
-        while (_open.Count < MaxConcurrent && _queue.NextDueMs <= now.MonotonicMs)
+        while (!IsFull && _queue.NextDueMs <= now.MonotonicMs)
             StartChallenge(_queue.Dequeue(now.MonotonicMs), view, now);
         if (now.MonotonicMs < _saveDueMs) return;
         foreach (var copy in _unsaved) outbox.Add(new CoreOutput.SaveAuditHistoryRequest(copy, Tracker.Get(copy)));
@@ -93,8 +109,7 @@ internal sealed class AuditRunner(
     /// </summary>
     public bool OnAuditEnded(CoreInput.AuditEnded ended, SwarmView view, bool breakerOpen, Instant now)
     {
-        if (!_open.TryGetValue(ended.Copy, out var open) || open.Nonce != ended.Nonce) return false;
-        _open.Remove(ended.Copy);
+        if (!Awaits(ended) || !_open.Remove(ended.Copy, out var open)) return false;
         var (audit, timings) = (open.Audit, view.Policy.Timings);
         var context = new AuditVerdictContext(
             now.UnixMs, view.IsAdvertised(ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
@@ -119,6 +134,8 @@ internal sealed class AuditRunner(
                 break;
             case AuditVerdict.Failed:
                 AuditOtherReplicas(view, ended.Copy, now);
+                break;
+            case AuditVerdict.Inconclusive when audit.Cause == AuditCause.MissingProof:
                 break;
             case AuditVerdict.Inconclusive when audit.Cause == AuditCause.Routine:
                 // The next window repeats the turn. A retry before that would wake the holder's disks.
@@ -152,19 +169,27 @@ internal sealed class AuditRunner(
         var isTurn = audit.Cause == AuditCause.Routine;
         if (!view.IsAdvertised(copy)) return;
         if (isTurn && HasPassed(copy, view, now)) return;
-        // An offline holder is not challenged; retry once it may be back.
-        if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
+        // A replica that has failed meanwhile is retried on a schedule of its own.
+        if (audit.Cause == AuditCause.NewReplica && !Tracker.Get(copy).HasCredit) return;
+        // A holder that is away would only keep a challenge open until it times out; retry once it may be back.
+        if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.IsAway)
         {
             if (isTurn) _finder!.RecordMissed(copy.Holder);
             else if (audit.Tries + 1 < MaxTries * 4)
                 _queue.Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
             return;
         }
+        Send(audit, timings, now);
+    }
+
+    private void Send(ScheduledAudit audit, TimingProfile timings, Instant now)
+    {
+        var copy = audit.Copy;
         // The sequence number is negative so that it cannot collide with that of a release.
         var nonce = Nonce.Derive(secret.Span, -now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _open.Add(copy, (nonce, audit));
         // A holder drops the challenges beyond its limit, which shows as a timeout.
-        var gapMs = isTurn && !_queue.HasTimedOut(copy.Holder)
+        var gapMs = audit.Cause == AuditCause.Routine && !_queue.HasTimedOut(copy.Holder)
             ? AuditTimeWindows.GetRoutineGapMs(timings) : GetGapMs(timings);
         _queue.OnChallengeStarted(copy.Holder, now.MonotonicMs + gapMs);
         Issued = (Issued.Challenges + 1, Issued.Leaves + audit.Leaves);

@@ -132,7 +132,7 @@ internal sealed class DueAuditFinder(
         List<NodeId> returned = [];
         foreach (var (id, node) in view.Nodes)
         {
-            (long StartedMs, bool IsAbsent) state = (node.StartedMs, node.AbsentSinceMs is not null);
+            (long StartedMs, bool IsAbsent) state = (node.StartedMs, node.IsAway);
             var isKnown = _members.TryGetValue(id, out var before);
             var isUnchanged = isKnown && state == before;
             if (id == self || isUnchanged) continue;

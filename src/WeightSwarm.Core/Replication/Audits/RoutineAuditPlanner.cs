@@ -67,7 +67,7 @@ internal sealed class RoutineAuditPlanner(
         _missed.Clear();
         var plans = new SortedDictionary<NodeId, PeerAuditSchedule>();
         foreach (var (holder, lengthMs) in GetWindowLengths(view))
-            if (view.Nodes[holder].AbsentSinceMs is not null) _missed.Add(holder);
+            if (view.Nodes[holder].IsAway) _missed.Add(holder);
             else plans.Add(holder, PlanHolder(view, holder, lengthMs, now));
         QueueTurns(view, plans, getSchedule, now);
     }

@@ -65,15 +65,15 @@ public static class ErasureRule
     };
 
     /// <summary>
-    /// Returns the slices that no other node keeps, or that guard a commit which has had time to spread. Offline nodes
-    /// count during the grace period.
+    /// Returns the slices that no other node keeps, or that guard a commit which has had time to spread. Nodes that
+    /// are away count during the grace period.
     /// </summary>
     public static SliceSet FindLastCopies(SwarmView view, ModelView model, Instant now)
     {
         var nodes = view.Nodes;
         foreach (var holder in model.Holders)
-            if (nodes.TryGetValue(holder.Node, out var node) && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs)
-                nodes = nodes.SetItem(node.Id, node with { AbsentSinceMs = null });
+            if (nodes.TryGetValue(holder.Node, out var node) && node.GetAwayMs(now) <= view.Policy.Timings.GraceMs)
+                nodes = nodes.SetItem(node.Id, node.AsReturned());
         view = view with { Nodes = nodes };
         var last = view.GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying);
         if (model.Entry.Attachments.IsEmpty) return last;

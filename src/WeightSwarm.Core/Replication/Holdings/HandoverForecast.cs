@@ -34,8 +34,7 @@ internal sealed class HandoverForecast
         var leaving = slices.ToLookup(key => key.Model, key => key.Slice);
         View = view with
         {
-            Nodes = view.Nodes.Values
-                .Where(node => node.IsAwayAsUsual(now) || node.GetAbsentMs(now) <= view.Policy.Timings.RecentMs)
+            Nodes = view.Nodes.Values.Where(node => node.Id == view.Self || IsExpected(node))
                 .ToImmutableSortedDictionary(node => node.Id, Wake),
             Models = [.. view.Models.Select(MarkLeaving)],
         };
@@ -43,9 +42,11 @@ internal sealed class HandoverForecast
         _allocation = new SpaceAllocation(
             _nodes, View.Models, new() { IsForecast = isOptimistic, DoubtsUntrustedNodes = !isOptimistic });
 
-        NodeView Wake(NodeView node) => node with
+        bool IsExpected(NodeView node) =>
+            node.IsAwayAsUsual(now) || node.GetAwayMs(now) <= view.Policy.Timings.RecentMs;
+
+        NodeView Wake(NodeView node) => node.AsReturned() with
         {
-            AbsentSinceMs = null,
             AcceptsNothingNew = node.AcceptsNothingNew || node.Id == view.Self,
             FreeBytes = isOptimistic ? AdvertisedDiskSizeRounder.GetUpperBound(node.FreeBytes)
                 : node.FreeBytes - node.FreeBytes / DoubtedSpaceDivisor,

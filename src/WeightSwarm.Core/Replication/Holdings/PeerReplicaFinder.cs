@@ -30,9 +30,9 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     public static SwarmView AssumeSleepersOnline(SwarmView view, Instant now) => view with
     {
         Nodes = view.Nodes.SetItems(view.Nodes.Values
-            .Where(node => node.AbsentSinceMs is not null)
-            .Where(node => node.IsAwayAsUsual(now) || node.GetAbsentMs(now) <= view.Policy.Timings.OnlineMs)
-            .Select(node => KeyValuePair.Create(node.Id, node with { AbsentSinceMs = null }))),
+            .Where(node => node.IsAway)
+            .Where(node => node.IsAwayAsUsual(now) || node.GetAwayMs(now) <= view.Policy.Timings.OnlineMs)
+            .Select(node => KeyValuePair.Create(node.Id, node.AsReturned()))),
     };
 
     /// <summary>Returns a slice's target, other holders and their intents; null if it is not catalogued.</summary>

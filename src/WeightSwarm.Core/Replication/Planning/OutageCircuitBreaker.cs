@@ -36,7 +36,7 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
     public long AverageSeen => (long)(_average >> FractionBits);
 
     /// <summary>
-    /// Counts the recently seen nodes. Offline ones are included, so that nights and weekends are not losses. New
+    /// Counts the nodes that have recently served, so that nights, weekends and short pauses are not losses. New
     /// ones are excluded, or an attacker could halt all repairs by starting and stopping many nodes.
     /// </summary>
     public static int CountRecentlySeen(SwarmView view, Instant now) =>
@@ -73,7 +73,7 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
     {
         if (node.Id == view.Self) return true;
         var toleratedMs = Math.Max(view.Policy.Timings.RecentMs, node.UsualAbsenceMs);
-        return IsTrusted(node, now) && node.GetAbsentMs(now) <= toleratedMs;
+        return IsTrusted(node, now) && node.GetAwayMs(now) <= toleratedMs;
     }
 
     // A member may be unconfirmed only because its witnesses are in the outage.

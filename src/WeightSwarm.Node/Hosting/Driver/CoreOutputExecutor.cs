@@ -14,8 +14,9 @@ internal sealed class CoreOutputExecutor(
 {
     public void Execute(CoreOutput output)
     {
-        // Polling loops act on these records. Pings, audits and renewals leave the node idle.
-        if (output is CoreOutput.SaveRecordRequest { Record.Kind: not (RecordKind.Renewal or RecordKind.AuditReport) })
+        // Polling loops act on these changes. Pings, routine audits and renewals leave the node idle.
+        if (output is CoreOutput.SaveRecordRequest { Record.Kind: not (RecordKind.Renewal or RecordKind.AuditReport) }
+            or CoreOutput.SaveHolderHistoryRequest)
             clock.ReportActivity();
         switch (output)
         {

@@ -219,6 +219,7 @@ internal sealed class SwarmEventLoop(
         if (outputs.OfType<CoreOutput.AnchorPeersChanged>().LastOrDefault() is { } anchors)
             store.Peers.SaveAnchors(anchors.Anchors);
         store.Audits.Save(outputs.OfType<CoreOutput.SaveAuditHistoryRequest>());
+        store.Audits.Save(outputs.OfType<CoreOutput.SaveHolderHistoryRequest>());
         foreach (var ban in outputs.OfType<CoreOutput.BanPeerRequest>())
             store.Reputation.SaveBan(ban.Details, clock.Now);
         ownRecords.Apply(outputs);

@@ -140,7 +140,8 @@ public sealed class NetworkDiagnostics(
         {
             var obstacle = MemberObstacle.FromMember(view, member, now);
             // A short absence alone would not have excluded it.
-            if (obstacle is null or { Kind: ObstacleKind.Offline })
+            var isAway = obstacle?.Kind is ObstacleKind.Offline or ObstacleKind.Paused or ObstacleKind.Unchecked;
+            if (obstacle is null || (isAway && member.GetAwayMs(now) <= view.Policy.Timings.GraceMs))
                 obstacle = MemberObstacle.FromLocation(view, member, storing);
             // This node's own lack of a donation is a separate problem.
             if (member.DonatedBytes == 0 && member.Id != view.Self)
@@ -234,7 +235,7 @@ public sealed class NetworkDiagnostics(
         var holders = new Lazy<HashSet<NodeId>>(() =>
             [.. view.Models.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)]);
         return [.. view.Nodes.Values.Where(node => node.IsCounted
-            && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs
+            && node.GetAwayMs(now) <= view.Policy.Timings.GraceMs
             && (node is { DonatedBytes: > 0, Draining: false } || holders.Value.Contains(node.Id)))];
     }
 

@@ -50,7 +50,6 @@ public static class ObstacleFormatter
     internal static bool IsFullOfWithdrawn(MemberObstacle obstacle) =>
         obstacle is { Kind: ObstacleKind.Full, Node.WithdrawnBytes: > 0 };
 
-    // A paused member advertises no space.
     private static bool HasSomeSpace(MemberObstacle obstacle) =>
         obstacle is { Kind: ObstacleKind.Full, Node.FreeBytes: > 0 };
 
@@ -76,13 +75,15 @@ public static class ObstacleFormatter
         {
             ObstacleKind.DiskMissing => $"{have} a missing disk",
             ObstacleKind.FailedAudit => $"failed a check of {(isOne ? "its" : "their")} copies",
+            ObstacleKind.Paused => $"{be} paused",
+            ObstacleKind.Unchecked => $"{have} not answered a check of {(isOne ? "its" : "their")} copies",
             ObstacleKind.Unapproved => $"await{ending} approval",
             ObstacleKind.Unconfirmed => $"{have} an unconfirmed location",
             ObstacleKind.OverLimit => $"{be} over the limit of nodes in one location",
             ObstacleKind.NoPath => "cannot reach any copy",
             ObstacleKind.NoDonation => $"donate{ending} no space",
             ObstacleKind.Full when HasSomeSpace(obstacle) => $"{have} too little free space",
-            ObstacleKind.Full => $"{be} full or paused",
+            ObstacleKind.Full => $"{be} full",
             ObstacleKind.Closed => $"accept{ending} no new copies",
             ObstacleKind.Offline => $"{be} offline",
             ObstacleKind.SharedLocation => $"share{ending} a location with {FormatName(view, obstacle.Neighbour!)}",

@@ -67,9 +67,8 @@ internal sealed class ObstacleRemedies(PeerReachability reach, AdviceContext con
     {
         ObstacleKind.DiskMissing => RemedyList.FromString("Reconnect this node's disk"),
         ObstacleKind.NoDonation => NetworkDiagnostics.DonateRemedy,
-        ObstacleKind.Full => RemedyAction.DonateMore.Suggest(
-            command => $"Unless this node is only paused, donate more space: {command}",
-            "Not needed if this node is only paused"),
+        ObstacleKind.Full => RemedyAction.DonateMore.Suggest(command => $"Donate more space: {command}"),
+        ObstacleKind.Paused => RemedyList.FromString("End this node's pause; `weightswarm status` shows how"),
         _ => RemedyList.None,
     };
 
@@ -81,7 +80,9 @@ internal sealed class ObstacleRemedies(PeerReachability reach, AdviceContext con
             ObstacleKind.DiskMissing => "reconnect the disk",
             ObstacleKind.FailedAudit => "check the disk with \"weightswarm verify\"",
             ObstacleKind.NoDonation => "donate some space",
-            ObstacleKind.Full => "donate more space, or to resume copying",
+            ObstacleKind.Full => "donate more space",
+            ObstacleKind.Paused => "end the pause",
+            ObstacleKind.Unchecked => "look for the cause with \"weightswarm doctor\"",
             ObstacleKind.Closed => "accept copies again",
             ObstacleKind.Offline => "switch the machine on",
             _ => null,

@@ -1,14 +1,27 @@
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports why the node is paused.</summary>
+/// <summary>Reports why the node is paused, and whether other nodes are waiting for its copies.</summary>
 internal sealed class PauseDiagnostics(WorkPauseGate gate) : IDiagnosticSource
 {
-    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
-        gate.Reasons.Select(reason => new Diagnostic(
-            DiagnosticKinds.Paused, reason.Name, $"Paused {reason.Description}", SuggestRemedy(reason)));
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
+    {
+        var reasons = gate.Reasons;
+        if (reasons.Count == 0) return [];
+        var effect = snapshot?.Reach is { } reach ? DescribeAwaited(reach, snapshot) : "";
+        return reasons.Select(reason => new Diagnostic(
+            DiagnosticKinds.Paused, reason.Name, $"Paused {reason.Description}{effect}", SuggestRemedy(reason)));
+    }
+
+    private static string DescribeAwaited(PeerReachability reach, DiagnosticSnapshot snapshot)
+    {
+        var models = reach.Others.Any() ? reach.View.CountLastOnlineCopies(snapshot.Held) : 0;
+        return models == 0 ? "" : ". Other nodes are waiting for this node's " +
+            $"{(models == 1 ? "copy" : "copies")} of {Plural.Format(models, "model")}, which no other node serves";
+    }
 
     private static RemedyList SuggestRemedy(PauseReason reason)
     {

@@ -108,7 +108,7 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
         // If all of several members are silent, the cause is probably this node's own connection.
         var toleratedMs = seen.HasPeers || _reach.View.Nodes.Count <= 2 ? Timings.OnlineMs : Timings.NightMs;
         var unheardMs = now.MonotonicMs - seen.UnheardSinceMs[node.Id];
-        if (!state.Gone && Math.Min(node.GetAbsentMs(now), _reach.AwakeMs) > toleratedMs && !node.IsAwayAsUsual(now))
+        if (!state.Gone && Math.Min(node.GetAbsentMs(now), _reach.AwakeMs) > toleratedMs && !node.IsOfflineAsUsual(now))
         {
             var duration = DurationFormatter.Format(node.GetAbsentMs(now));
             Emit(state, "offline", $"{(seen.HasPeers ? "offline" : "out of this node's reach")} for {duration}");

@@ -90,7 +90,7 @@ public sealed class OutsiderReach(PeerReachability reach, bool isSelfOpen = fals
         var slices = SliceSet.Empty;
         foreach (var holder in model.Holders)
         {
-            if (!nodes.Contains(holder.Node)) continue;
+            if (holder.IsUnchecked || !nodes.Contains(holder.Node)) continue;
             slices = holder.Verified.Union(slices);
             if (slices.Count == model.Entry.Slices) return true;
         }

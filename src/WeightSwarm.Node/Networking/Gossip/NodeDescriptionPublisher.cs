@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -9,7 +10,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Keeps the description that this node advertises to its peers up to date.</summary>
 public sealed class NodeDescriptionPublisher(
-    NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints, RelayPolicy relay, Clock clock)
+    NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints, RelayPolicy relay, WorkPauseGate pause,
+    Clock clock)
 {
     private readonly long _startedMs = clock.Now.UnixMs;
 
@@ -19,8 +21,12 @@ public sealed class NodeDescriptionPublisher(
     /// <summary>How this node answers searches by name.</summary>
     internal (bool IsUnfindable, bool HasGateway) FinderRole { get; set; }
 
-    /// <summary>From now on, republishes the description whenever the endpoints change. Call it once.</summary>
-    internal void FollowEndpoints() => endpoints.Changed += Refresh;
+    /// <summary>From now on, republishes the description when the endpoints or a pause change. Call it once.</summary>
+    internal void FollowChanges()
+    {
+        endpoints.Changed += Refresh;
+        pause.Changed += OnPauseChanged;
+    }
 
     /// <summary>
     /// Starts draining (handing this node's replicas over to other nodes), or cancels that if the request is null.
@@ -37,6 +43,30 @@ public sealed class NodeDescriptionPublisher(
     {
         store.Values.Labels.Save(labels);
         Refresh();
+    }
+
+    /// <summary>Records that this node is serving, unless it is paused. Call it about once a minute.</summary>
+    /// <exception cref="NodeStoreException">The time cannot be saved.</exception>
+    internal void RecordUptime()
+    {
+        if (pause.IsPaused) return;
+        var usualMs = store.Absences.UsualMs;
+        store.Absences.Observe(clock.Now.UnixMs);
+        if (store.Absences.UsualMs != usualMs) Refresh();
+    }
+
+    /// <summary>Announces that a pause has just started or ended. Its start outlasts a restart.</summary>
+    /// <exception cref="NodeStoreException">The time cannot be saved. The change is still announced.</exception>
+    private void OnPauseChanged()
+    {
+        try
+        {
+            store.Absences.Observe(clock.Now.UnixMs, mustSave: true);
+        }
+        finally
+        {
+            Refresh();
+        }
     }
 
     /// <summary>Republishes this node's addresses, labels and other details to its peers.</summary>
@@ -64,6 +94,7 @@ public sealed class NodeDescriptionPublisher(
             IsUnfindable = FinderRole.IsUnfindable,
             HasFindableGateway = FinderRole.HasGateway,
             UsualAbsenceMs = store.Absences.UsualMs,
+            PausedSinceMs = !pause.IsPaused ? 0 : store.Absences.AliveMs is > 0 and var aliveMs ? aliveMs : _startedMs,
         };
     }
 }

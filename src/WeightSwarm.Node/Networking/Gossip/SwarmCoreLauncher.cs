@@ -25,7 +25,7 @@ public sealed class SwarmCoreLauncher(
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        description.FollowEndpoints();
+        description.FollowChanges();
         return ResumeAsync();
     }
 
@@ -79,7 +79,7 @@ public sealed class SwarmCoreLauncher(
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.BlocksChanged(store.Values.Blocked.Get() ?? []),
             new CoreInput.SavedPeersLoaded(peers),
-            new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
+            new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()) { Holders = store.Audits.LoadHolders() },
             new CoreInput.RecordsRestored(
                 [.. membership.Charter.IsEmpty ? records : records.Prepend(membership.Charter)]),
             new CoreInput.BootstrapRequested(

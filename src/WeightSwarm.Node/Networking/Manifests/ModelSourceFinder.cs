@@ -65,12 +65,15 @@ public static class ModelSourceFinder
             .SelectMany(h => PeerAddressReader.GetTorrentAddresses(snapshot, h.Node))];
     }
 
-    /// <summary>Returns the other online nodes that can supply the model's metadata, even without its data.</summary>
+    /// <summary>
+    /// Returns the other online nodes that can supply the model's metadata, even without its data. Silent ones are
+    /// last.
+    /// </summary>
     public static IReadOnlyList<NodeId> GetHolders(SwarmSnapshot? snapshot, Hash256 model)
     {
         if (snapshot?.View?.Find(model) is not { } view) return [];
         var nodes = view.Holders.Select(h => h.Node).Union(view.Commits.Reports.Keys)
-            .Where(n => IsPresent(snapshot, n));
+            .Where(n => IsPresent(snapshot, n)).OrderBy(n => snapshot.View.Nodes[n].Silence is not null);
         if (nodes.Any() || !view.Entry.IsArriving) return [.. nodes];
         // Only the node that added the model has its metadata, and the founder's key may be on any node.
         var author = view.IsFounderEntry ? snapshot.Charter?.FounderNode : view.Author;
@@ -91,8 +94,9 @@ public static class ModelSourceFinder
             : [];
 
     /// <summary>
-    /// Returns the other nodes to download the <paramref name="wanted"/> slices from. A replica that failed an audit is
-    /// tried only if a slice has no other source: most of its pieces may be intact, and each is verified on arrival.
+    /// Returns the other nodes to download the <paramref name="wanted"/> slices from. A replica that failed an audit,
+    /// or whose node is paused or silent, is tried only if a slice has no other source: it may still supply most
+    /// pieces, and each is verified on arrival.
     /// </summary>
     internal static IEnumerable<NodeId> GetSources(SwarmSnapshot? snapshot, Hash256 model, IReadOnlyList<int> wanted)
     {

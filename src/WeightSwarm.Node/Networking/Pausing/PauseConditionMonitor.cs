@@ -14,12 +14,22 @@ public sealed partial class PauseConditionMonitor(
     private readonly WakeSignal _capReached = new();
     private bool _isPaused;
 
+    // A node that starts paused has not served since its last run.
+    private bool _isAnnouncedAsPaused = gate.IsPaused;
+
     /// <summary>Checks the pause conditions now; BitTorrent has been paused or resumed on return.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         using var locked = await _applyLock.EnterAsync(cancellation);
         gate.Refresh();
-        if (gate.IsPaused == _isPaused) return;
+        if (gate.IsPaused != _isPaused) await ApplyToEngineAsync(cancellation);
+        if (gate.IsPaused == _isAnnouncedAsPaused) return;
+        _isAnnouncedAsPaused = gate.IsPaused;
+        gate.AnnounceChange();
+    }
+
+    private async Task ApplyToEngineAsync(CancellationToken cancellation)
+    {
         var reasons = gate.Reasons;
         await host.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
         _isPaused = reasons.Count > 0;

@@ -2,7 +2,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>
 /// Decides whether weights may currently be uploaded, downloaded or read for verification. Gossip is not affected, so
-/// that peers do not consider a paused node offline. Thread-safe.
+/// that peers can tell a paused node from one that is gone. Thread-safe.
 /// </summary>
 public sealed class WorkPauseGate : IDisposable
 {
@@ -27,6 +27,9 @@ public sealed class WorkPauseGate : IDisposable
         _open.SetResult();
         Fetches = this;
     }
+
+    /// <summary>Raised once the start or the end of a pause has taken effect.</summary>
+    internal event Action? Changed;
 
     /// <summary>The gate for storing new data. It also closes for conditions that let the node keep serving.</summary>
     public WorkPauseGate Fetches { get; }
@@ -59,6 +62,9 @@ public sealed class WorkPauseGate : IDisposable
         SetReasons([.. found[false].OfType<PauseReason>()]);
         Fetches.SetReasons([.. _reasons, .. found[true].OfType<PauseReason>()]);
     }
+
+    /// <summary>Raises <see cref="Changed"/>. Call it last, so that a failing handler cannot delay a pause.</summary>
+    internal void AnnounceChange() => Changed?.Invoke();
 
     private void SetReasons(PauseReason[] reasons)
     {

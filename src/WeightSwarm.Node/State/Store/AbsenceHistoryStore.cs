@@ -24,14 +24,20 @@ internal sealed class AbsenceHistoryStore
     /// <inheritdoc cref="AbsenceHistory.UsualMs"/>
     public long UsualMs => Volatile.Read(ref _history).UsualMs;
 
-    /// <summary>Records that the daemon is running at this Unix time. Call about once a minute.</summary>
+    /// <inheritdoc cref="AbsenceHistory.AliveMs"/>
+    public long AliveMs => Volatile.Read(ref _history).AliveMs;
+
+    /// <summary>
+    /// Records that the node serves at this Unix time. Call about once a minute. The history is saved every ten
+    /// minutes, or now if <paramref name="mustSave"/>.
+    /// </summary>
     /// <exception cref="NodeStoreException">The history cannot be saved. It is still updated in memory.</exception>
-    public void Observe(long unixMs)
+    public void Observe(long unixMs, bool mustSave = false)
     {
         lock (_lock)
         {
             _history = _history.Observe(unixMs);
-            if (Math.Abs(unixMs - _savedMs) < SaveIntervalMs) return;
+            if (!mustSave && Math.Abs(unixMs - _savedMs) < SaveIntervalMs) return;
             _savedMs = unixMs;
             var absences = _history.Absences.IsEmpty ? null
                 : MemoryMarshal.AsBytes(_history.Absences.AsSpan()).ToArray();

@@ -54,6 +54,39 @@ internal sealed class AuditResultStore(Database database)
         });
     }
 
+    public IReadOnlyList<KeyValuePair<NodeId, HolderAuditHistory>> LoadHolders() =>
+        database.Read(session => session.Query(
+            "SELECT holder, proved_ms, has_answered, models, unanswered_model, unanswered_slice, unanswered_ms, " +
+            "is_confirmed FROM audit_holder ORDER BY holder",
+            row => KeyValuePair.Create(row.ReadNodeId(0), new HolderAuditHistory
+            {
+                ProvedMs = row.GetInt64(1),
+                HasAnswered = row.GetBoolean(2),
+                Models = [.. row.GetFieldValue<byte[]>(3).Chunk(Hash256.Size).Select(id => new Hash256(id))],
+                Unanswered = row.IsDBNull(4) ? null : new UnansweredAudit(
+                    new ReplicaKey(row.ReadNodeId(0), row.ReadHash(4), row.GetInt32(5)), row.GetInt64(6),
+                    row.GetBoolean(7)),
+            })));
+
+    /// <summary>Saves or deletes the audit state of each given node. Of several updates, the last applies.</summary>
+    public void Save(IEnumerable<CoreOutput.SaveHolderHistoryRequest> updates)
+    {
+        var latest = updates.Reverse().DistinctBy(update => update.Holder).ToList();
+        if (latest.Count == 0) return;
+        database.Write(session =>
+        {
+            session.ExecuteEach(
+                "DELETE FROM audit_holder WHERE holder = $holder", latest.Where(update => update.History is null),
+                update => [("$holder", update.Holder.Hash.ToArray())]);
+            session.ExecuteEach(
+                "INSERT OR REPLACE INTO audit_holder (holder, proved_ms, has_answered, models, unanswered_model, " +
+                "unanswered_slice, unanswered_ms, is_confirmed) " +
+                "VALUES ($holder, $proved, $answered, $models, $model, $slice, $since, $confirmed)",
+                latest.Where(update => update.History is not null),
+                update => ToParameters(update.Holder, update.History!));
+        });
+    }
+
     /// <summary>Stores a failed audit response as evidence, replacing any earlier one for the same replica.</summary>
     public void SaveEvidence(FailedAuditEvidence evidence) => database.Write(session =>
     {
@@ -73,6 +106,14 @@ internal sealed class AuditResultStore(Database database)
         ("$denied", audits.DeniedMs), ("$denied_start", audits.DeniedStartMs), ("$restart", audits.RestartMs),
         ("$since", audits.LeavesSince), ("$passes", audits.Passes), ("$fails", audits.Fails),
         ("$unclear", audits.Unknown), ("$offline", audits.Offline),
+    ];
+
+    private static (string Name, object? Value)[] ToParameters(NodeId holder, HolderAuditHistory history) =>
+    [
+        ("$holder", holder.Hash.ToArray()), ("$proved", history.ProvedMs), ("$answered", history.HasAnswered),
+        ("$models", history.Models.SelectMany(model => model.ToArray()).ToArray()),
+        ("$model", history.Unanswered?.Copy.Model.ToArray()), ("$slice", history.Unanswered?.Copy.Slice ?? 0),
+        ("$since", history.Unanswered?.SinceMs ?? 0), ("$confirmed", history.Unanswered?.IsConfirmed ?? false),
     ];
 
     private static (string Name, object? Value)[] ToKeyParameters(ReplicaKey copy) =>

@@ -30,7 +30,7 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
     private static readonly string[] _networkTables =
     [
         "membership", "invite_peer", "record", "peer", "anchor", "acquaintance", "reached_peer", "ban", "peer_score",
-        "audit_copy", "audit_evidence", "drain", "offer", "offer_restriction",
+        "audit_copy", "audit_holder", "audit_evidence", "drain", "offer", "offer_restriction",
     ];
 
     /// <summary>Whether the membership, or its absence, comes from a backup and has not been changed since.</summary>

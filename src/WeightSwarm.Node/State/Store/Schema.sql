@@ -288,6 +288,18 @@ CREATE TABLE audit_copy (
 ) STRICT, WITHOUT ROWID;
 
 -- Kept.No
+CREATE TABLE audit_holder (
+    holder BLOB PRIMARY KEY,
+    proved_ms INTEGER NOT NULL,
+    has_answered INTEGER NOT NULL,
+    models BLOB NOT NULL,
+    unanswered_model BLOB,
+    unanswered_slice INTEGER NOT NULL,
+    unanswered_ms INTEGER NOT NULL,
+    is_confirmed INTEGER NOT NULL
+) STRICT;
+
+-- Kept.No
 CREATE TABLE audit_evidence (
     holder BLOB NOT NULL,
     model BLOB NOT NULL,

@@ -25,19 +25,19 @@ internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStrea
     /// Sends a challenge and waits for the response, dialling the peer if it is not connected.
     /// <paramref name="timeout"/> includes dialling.
     /// </summary>
-    /// <returns>The answer, or null on timeout.</returns>
-    internal async Task<Answer?> SendAsync(
+    /// <returns>The answer, or null on timeout; and whether there was a connection to send the challenge on.</returns>
+    internal async Task<(Answer? Answer, bool WasSent)> SendAsync(
         NodeId peer, Nonce nonce, Challenge challenge, TimeSpan timeout, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
-        if (!await connector.ConnectAsync(peer, timeout, cancellation)) return null;
+        if (!await connector.ConnectAsync(peer, timeout, cancellation)) return (null, false);
         await streams.WaitToRequestAsync(peer, cancellation);
         var remaining = timeout - clock.Time.GetElapsedTime(started);
-        if (remaining <= TimeSpan.Zero) return null;
+        if (remaining <= TimeSpan.Zero) return (null, false);
         // Register before sending, because the answer may arrive immediately.
         var waiting = WaitAsync(nonce, remaining, cancellation);
         streams.SendTo(peer, new Frame { Challenge = challenge });
-        return await waiting;
+        return (await waiting, true);
     }
 
     private async Task<Answer?> WaitAsync(Nonce nonce, TimeSpan wait, CancellationToken cancellation)

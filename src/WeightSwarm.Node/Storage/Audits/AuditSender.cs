@@ -32,7 +32,10 @@ internal sealed partial class AuditSender(
     /// <summary>Queues a scheduled audit of a replica. A failure is kept as evidence.</summary>
     public void Enqueue(CoreOutput.AuditChallengeRequest request) => _audits.Writer.TryWrite(new Job(
         stopping => RunAsync(request, stopping),
-        new CoreInput.AuditEnded(request.Copy, request.Nonce, StorageChallengeOutcome.Unknown, "")));
+        new CoreInput.AuditEnded(request.Copy, request.Nonce, StorageChallengeOutcome.Unknown, "")
+        {
+            WasSent = false,
+        }));
 
     /// <summary>
     /// Queues a request for proof that a peer stores a slice, before this node deletes either its own replica of that
@@ -76,11 +79,11 @@ internal sealed partial class AuditSender(
     {
         var copy = request.Copy;
         var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
-        var (verdict, answer) = await challenger.ChallengeAsync(
+        var (verdict, answer, wasSent) = await challenger.ChallengeAsync(
             copy.Holder, challenge, GetAuditTimeout(request.TimeoutMs), stopping);
         if (verdict.Outcome is StorageChallengeOutcome.Failed or StorageChallengeOutcome.NotHeld && answer is not null)
             StoreEvidence(copy, challenge, verdict, answer);
-        return new CoreInput.AuditEnded(copy, request.Nonce, verdict.Outcome, verdict.Fault);
+        return new CoreInput.AuditEnded(copy, request.Nonce, verdict.Outcome, verdict.Fault) { WasSent = wasSent };
     }
 
     private async Task<CoreInput> RunAsync(CoreOutput.PossessionChallengeRequest request, CancellationToken stopping)
@@ -93,7 +96,7 @@ internal sealed partial class AuditSender(
                 request.Holder, request.Model, request.Slice, request.Nonce, StorageChallengeOutcome.Unknown, 0);
 
         var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
-        var (verdict, _) = await challenger.ChallengeAsync(
+        var (verdict, _, _) = await challenger.ChallengeAsync(
             request.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
         if (verdict.Fault.Length > 0) LogNoProof(request.Holder.ShortId, request.Slice, verdict.Fault);
         if (verdict is { Outcome: StorageChallengeOutcome.Proven, TicketMs: 0 })

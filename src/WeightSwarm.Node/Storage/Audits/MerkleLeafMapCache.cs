@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -23,11 +24,11 @@ internal sealed class MerkleLeafMapCache(ReplicaTable table, PeerMetadataFetcher
     public async Task<SliceMerkleLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        if (snapshot?.View?.Find(model) is not { Entry: var entry } seen) return null;
+        if (snapshot?.View?.Find(model) is not { Entry: var entry }) return null;
         lock (_lock)
             if (_cache.TryGetValue((model, entry.PiecesPerSlice), out var cached))
                 return cached;
-        var holders = seen.Holders.Select(holder => holder.Node).Where(node => node != snapshot.Self).ToList();
+        var holders = ModelSourceFinder.GetHolders(snapshot, model);
         if (await GetManifestAsync(entry, holders, cancellation) is not { } manifest) return null;
         var layout = SliceMerkleLeafMap.Create(manifest, entry);
         // Answers cannot be verified if the manifest does not match the entry.

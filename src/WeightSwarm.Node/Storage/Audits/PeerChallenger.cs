@@ -14,13 +14,14 @@ internal sealed class PeerChallenger(AuditMessageExchange exchange, MerkleLeafMa
     private readonly EcdsaVerifier _verifier = new();
 
     /// <summary>Asks for random Merkle leaves of a slice. The answer is null if none arrived.</summary>
-    public async Task<(ChallengeVerdict Verdict, Answer? Answer)> ChallengeAsync(
+    public async Task<(ChallengeVerdict Verdict, Answer? Answer, bool WasSent)> ChallengeAsync(
         NodeId holder, PossessionChallenge challenge, TimeSpan timeout, CancellationToken stopping)
     {
-        if (await layouts.GetAsync(challenge.Model, stopping) is not { } layout) return (_noManifest, null);
-        var answer = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
-        if (answer is null || swarm.Network is not { } network) return (_offline, null);
-        return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
+        if (await layouts.GetAsync(challenge.Model, stopping) is not { } layout) return (_noManifest, null, false);
+        var (answer, wasSent) =
+            await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
+        if (answer is null || swarm.Network is not { } network) return (_offline, null, wasSent);
+        return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer, true);
     }
 
     /// <summary>Asks a node with a fetch claim to prove the download progress that it reports.</summary>
@@ -28,7 +29,7 @@ internal sealed class PeerChallenger(AuditMessageExchange exchange, MerkleLeafMa
         NodeId holder, DownloadProofChallenge challenge, TimeSpan timeout, CancellationToken stopping)
     {
         if (await layouts.GetAsync(challenge.Model, stopping) is not { } layout) return _noManifest;
-        var answer = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
+        var (answer, _) = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
         if (answer is null || swarm.Network is not { } network) return _offline;
         return DownloadProofAnswerCodec.Check(answer, holder, network, _verifier, challenge, layout);
     }

@@ -36,7 +36,7 @@ internal sealed class MembersPage(
         var byId = others.Peers.ToDictionary(peer => peer.NodeId);
         // Identities are free, so those that do not count must not crowd out the others.
         var shown = all.Members.OrderBy(
-            one => (!one.Self, !one.Approved, one.GetStanding() != ReportedStanding.Counted))
+            one => (!one.Self, !one.Approved, one.GetStanding() >= ReportedStanding.Unconfirmed))
             .ThenBy(one => NodeName.Format(one.NodeName, one.NodeId), StringComparer.OrdinalIgnoreCase).Take(MaxShown);
         Html RenderRow(MemberInfo member)
         {
@@ -86,8 +86,7 @@ internal sealed class MembersPage(
             <div><b><bdi>{NodeName.Format(member.NodeName, member.NodeId)}</bdi></b>
             <p class="small">{string.Join(" · ", facts.Where(fact => fact.Length > 0))}</p>
             {(curator is null ? Html.None : Html.Of($"<p>{CuratorActions.Describe(curator)}</p>"))}
-            {(member.GetStanding() is ReportedStanding.Counted or ReportedStanding.Absent ? Html.None
-                : ShellCommandMarkup.Notes([$"Its copies do not count: {DescribeStanding(member.Standing)}."]))}
+            {(DescribeStanding(member) is { } standing ? ShellCommandMarkup.Notes([standing]) : Html.None)}
             {MemberTransfer.Render(transfers)}
             {actions}</div>
             <p class="presence {(member.Self ? "online" : peer?.Liveness)}">{state}{(peer is { AbsentS: > 0 }
@@ -99,7 +98,13 @@ internal sealed class MembersPage(
     private static string DescribeRoom(PeerInfo peer) =>
         peer.FreeBytes == 0 ? "no room for copies now" : $"about {ByteSize.FormatCompact(peer.FreeBytes)} free";
 
-    private static string DescribeStanding(string standing) =>
-        Enum.TryParse<MemberStanding>(standing.Replace("-", ""), ignoreCase: true, out var known)
-            ? $"it is {MemberRoster.Describe(known)}" : standing;
+    private static string? DescribeStanding(MemberInfo member) => member.GetStanding() switch
+    {
+        ReportedStanding.Counted or ReportedStanding.Absent => null,
+        ReportedStanding.Probation => "On probation: its copies count only within a limit.",
+        ReportedStanding.Unchecked => "Unchecked: it has yet to answer a check of its copies.",
+        ReportedStanding.Paused => "Paused: its copies count as if it were switched off.",
+        _ => "Its copies do not count: " + (EnumNames.Parse<MemberStanding>(member.Standing) is { } known
+            ? $"it is {MemberRoster.Describe(known)}." : $"{member.Standing}."),
+    };
 }

@@ -62,7 +62,9 @@ internal static class ModelHoldersSection
             return $"{has}; disk missing, {counted}";
         if (holder is { Online: false })
             return $"{has}; offline for {DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))}, {counted}";
-        return reason is null ? has : $"{has}; not counted: {reason}";
+        if (reason is not null) return $"{has}; not counted: {reason}";
+        if (holder is not { Condition.Length: > 0 }) return has;
+        return $"{has}; {HolderConditionFormatter.Format(holder)}, {counted}";
     }
 
     private static Html RenderUnreachable(ModelHealth? health) =>

@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 using WeightSwarm.Web.Dashboard.Sections;
@@ -55,6 +56,8 @@ internal static class ModelStatusHeadline
         var text = health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "";
         if (health.GetCondition() == ModelCondition.DiskMissing) return $"{text}This model {unrestorable}.";
         text += ModelStatusText.DescribeStateInFull(health);
+        if (HolderConditionFormatter.Describe(health) is { } conditions)
+            text += $" {SentenceFormatter.Capitalise(conditions)}.";
         if (ModelStatusText.DescribeOutlook(health) is { } outlook) text += $" {outlook}.";
         if (unrestorable is not null) text += $" It {unrestorable}.";
         return text;

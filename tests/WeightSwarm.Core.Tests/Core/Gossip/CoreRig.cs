@@ -43,6 +43,11 @@ internal sealed class CoreRig
     public SwarmCore Core { get; }
     public Instant Now { get; private set; }
 
+    /// <summary>
+    /// Whether the peers' holdings must pass an audit. Otherwise each is taken to have passed at once.
+    /// </summary>
+    public bool NeedsFirstAudits { get; init; }
+
     /// <summary>Sets the wall clock without changing the monotonic clock.</summary>
     public void SetClock(long unixMs) => Now = Now with { UnixMs = unixMs };
 
@@ -55,7 +60,19 @@ internal sealed class CoreRig
         foreach (var output in outputs)
             if (output is CoreOutput.SendFrameRequest { Frame.Ping: { } ping } send)
                 _pingNonces[send.Session] = ping.Nonce;
+        if (NeedsFirstAudits) return outputs;
+        ProveHoldings(outputs.OfType<CoreOutput.SaveRecordRequest>().Select(save => save.Record));
+        if (input is CoreInput.RecordsRestored)
+            foreach (var model in Core.View?.Models ?? [])
+                foreach (var holder in model.Holders)
+                    CoreInternals.GetParts(Core).Views.SetProved(holder.Node, model.Entry.ModelId, true);
         return outputs;
+    }
+
+    private void ProveHoldings(IEnumerable<WeightSwarm.Core.Protocol.Records.Record> records)
+    {
+        foreach (var holding in records.Where(one => one.Kind == RecordKind.Holding && one.Author != Core.Self))
+            CoreInternals.GetParts(Core).Views.SetProved(holding.Author, RecordBodyCodec.GetModel(holding), true);
     }
 
     /// <summary>Delivers a peer's time in a ping, and in the answer to any ping that the core has sent it.</summary>

@@ -96,8 +96,10 @@ internal sealed class Machine(SimWorld world, SimNode node, SplitMix64 random)
     /// <summary>Pauses or resumes transfers, as the monthly cap does.</summary>
     public void SetCapped(bool isCapped)
     {
-        node.IsPaused = isCapped;
-        if (node.Awake) Describe();
+        if (isCapped == node.IsPaused) return;
+        if (node.Awake && isCapped) _history = _history with { AliveMs = node.Now.UnixMs };
+        else if (node.Awake) ObserveUptime();
+        node.SetPaused(!isCapped ? 0 : _history.AliveMs > 0 ? _history.AliveMs : SimWorld.EpochUnixMs + world.NowMs);
     }
 
     private void ScheduleAbsence(long notBeforeMs)
@@ -118,7 +120,7 @@ internal sealed class Machine(SimWorld world, SimNode node, SplitMix64 random)
     {
         if (IsDead) return;
         ChangedMs = world.NowMs;
-        _history = _history with { AliveMs = node.Now.UnixMs };
+        if (!node.IsPaused) _history = _history with { AliveMs = node.Now.UnixMs };
         if (_suspends && Habit != Habit.Server) node.Sleep(forMs, countsSleep: true);
         else world.Stop(node.Number, hostToo: true);
         world.In(forMs, Return);
@@ -133,11 +135,16 @@ internal sealed class Machine(SimWorld world, SimNode node, SplitMix64 random)
             .Where(ms => ms is > 30 * Minute and <= Truth.GraceMs).OrderDescending().ToList();
         MaxUsualMs = longest is [var most, ..] ? Math.Min(Truth.GraceMs, most * 5 / 4 + Hour) : 0;
         MinUsualMs = Math.Max(Math.Min(longest.FirstOrDefault(), Truth.NightMs), longest.ElementAtOrDefault(1));
-        _history = _history.Observe(node.Now.UnixMs);
-        node.UsualAbsenceMs = _history.UsualMs;
+        if (!node.IsPaused) ObserveUptime();
         if (node.Up) Describe();
         else node.Start();
         ScheduleAbsence(Minute);
+    }
+
+    private void ObserveUptime()
+    {
+        _history = _history.Observe(node.Now.UnixMs);
+        node.UsualAbsenceMs = _history.UsualMs;
     }
 
     private void Describe()

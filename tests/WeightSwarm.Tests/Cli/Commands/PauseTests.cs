@@ -19,7 +19,7 @@ public class PauseTests
             new PauseReply { Reasons = { _owner }, ModelsOnlyHere = 2 }, "pause", "90min");
         Assert.Equal("""
             Paused until 18:30: `weightswarm resume` goes on at once.
-            Uploads, downloads and checks are suspended. Stored copies are kept, and the network still counts them.
+            Uploads, downloads and checks are suspended. Stored copies are kept, and count as if this node were off.
             This node has the only complete online copy of 2 models; others cannot download them until it resumes.
 
             """, run.Out);

@@ -48,9 +48,13 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// <summary>The state of a problem that no peer's return would end: due, unless this node has just woken.</summary>
     public AlertState Lasting => IsWaking && !reach.Connectivity.HasPeers ? AlertState.Deferred : AlertState.Due;
 
-    /// <summary>Whether a member has been offline for longer than both a night and its usual absence.</summary>
-    public bool IsOverdue(NodeView node) =>
-        !IsWaking && node.GetAbsentMs(reach.Now) > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
+    /// <summary>Whether a member has been away for longer than both a night and its usual absence.</summary>
+    public bool IsOverdue(NodeView node) => IsOverdue(node, node.GetAwayMs(reach.Now));
+
+    private bool IsLongOffline(NodeView node) => IsOverdue(node, node.GetAbsentMs(reach.Now));
+
+    private bool IsOverdue(NodeView node, long awayMs) =>
+        !IsWaking && awayMs > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
 
     /// <summary>
     /// Checks whether this node has lost its way into the network. If its own ports are closed, that depends on the
@@ -63,8 +67,8 @@ public sealed class AlertEvaluator(PeerReachability reach)
             && members.Exists(node => node.IsDialable))
             members.RemoveAll(node => !node.IsDialable);
         return members.Exists(node => node.AbsentSinceMs is null)
-            || members.TrueForAll(node => node.IsAwayAsUsual(reach.Now)) ? AlertState.None
-            : members.TrueForAll(IsOverdue) ? AlertState.Due : AlertState.Deferred;
+            || members.TrueForAll(node => node.IsOfflineAsUsual(reach.Now)) ? AlertState.None
+            : members.TrueForAll(IsLongOffline) ? AlertState.Due : AlertState.Deferred;
     }
 
     /// <summary>Returns the items that a check finds and that are problems, each with its state.</summary>
@@ -163,13 +167,13 @@ public sealed class AlertEvaluator(PeerReachability reach)
         {
             if (holder.Verified.IsEmpty || reach.View.FindMember(holder.Node) is not { } node) continue;
             if (!holder.Unavailable.IsEmpty) yield return new(node, ObstacleKind.DiskMissing);
-            else if (IsOverdueButCounted(node)) yield return new(node, ObstacleKind.Offline);
+            else if (IsOverdueButCounted(node)) yield return MemberObstacle.FromAbsence(node);
             else if (FailedAudit(model, holder)) yield return new(node, ObstacleKind.FailedAudit);
         }
     }
 
     private bool IsOverdueButCounted(NodeView node) =>
-        IsOverdue(node) && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs;
+        IsOverdue(node) && node.GetAwayMs(reach.Now) <= reach.View.Policy.Timings.GraceMs;
 
     private bool FailedAudit(ModelView model, ModelSlicesOnNode holder) =>
         !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
@@ -194,8 +198,9 @@ public sealed class AlertEvaluator(PeerReachability reach)
     private PeerReachability AssumeAwaitedReturned()
     {
         var dialable = reach.View.Nodes.Values.Where(node => node.IsDialable).ToList();
-        var isCutOff = dialable.TrueForAll(node => node.AbsentSinceMs is not null) && !dialable.TrueForAll(IsOverdue);
-        bool CannotBeSeen(NodeView node) => isCutOff && !node.IsDialable;
+        var isCutOff = dialable.TrueForAll(node => node.AbsentSinceMs is not null)
+            && !dialable.TrueForAll(IsLongOffline);
+        bool CannotBeSeen(NodeView node) => isCutOff && node is { IsDialable: false, IsPaused: false, Silence: null };
         return reach.WithReturned(node => !IsOverdue(node) || CannotBeSeen(node));
     }
 }

@@ -45,7 +45,7 @@ public sealed class ArrivalStallDetector
         var alerts = new AlertEvaluator(reach);
         return stalled.ConvertAll(one => new StalledArrival(
             one.Model, one.Arrival,
-            ListTakers(view, one.Arrival).Any(node => node.AbsentSinceMs is not null && !alerts.IsOverdue(node))
+            ListTakers(view, one.Arrival).Any(node => node.IsAway && !alerts.IsOverdue(node))
                 ? AlertState.Deferred : alerts.Lasting,
             allocation.Find(one.Model.Entry.ModelId) is { Unplaced.Copies: 0 } first ? first.MissingBytes : 0));
     }

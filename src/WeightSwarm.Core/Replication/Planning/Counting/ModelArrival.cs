@@ -17,12 +17,14 @@ public sealed record ModelArrival(CatalogueEntry Entry, SliceSet Missing, bool I
     /// <summary>The rest of the model's size, in bytes.</summary>
     public long ArrivedBytes => Entry.Bytes - MissingBytes;
 
-    /// <summary>Returns null unless the entry is marked as arriving, and some slice has no holder.</summary>
+    /// <summary>Returns null unless the entry is marked as arriving, and some slice has no checked holder.</summary>
     public static ModelArrival? Find(ModelView model)
     {
         if (!model.Entry.IsArriving) return null;
         var missing = SliceSet.All(model.Entry.Slices);
-        foreach (var holder in model.Holders) missing = missing.Except(holder.Verified);
+        foreach (var holder in model.Holders)
+            if (!holder.IsUnchecked)
+                missing = missing.Except(holder.Verified);
         // The origin's URL names a commit, which a new name, licence or release leaves in place.
         var isGone = model.Origin.Verdict?.State is OriginStatus.Unreachable or >= OriginStatus.Gated;
         return missing.IsEmpty ? null : new(model.Entry, missing, IsExpected: model.Entry.Origin.Length > 0 && !isGone);

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 
@@ -62,6 +63,9 @@ public sealed record ModelHealth(
     /// <summary>Whether too few <see cref="Expected"/> replicas remain without those that have no path.</summary>
     public bool LacksPath { get; init; }
 
+    /// <summary>The holders whose copies are paused, unchecked or on probation, in the order of their ids.</summary>
+    public ImmutableArray<(NodeId Node, HolderCondition Condition)> Conditions { get; init; } = [];
+
     /// <summary>The holders that this node cannot read from.</summary>
     public UnreachableModelReplicas Unreachable { get; init; } = UnreachableModelReplicas.None;
 }
@@ -120,6 +124,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     {
         var (copies, target) = (tally.Counts.StayingDurable, tally.Counts.Target);
         return tally.IsLost ? ModelLossRisk.Lost
+            : tally.IsWithheld ? ModelLossRisk.Unreachable
             : copies >= target ? ModelLossRisk.Safe
             : copies <= 1 ? ModelLossRisk.Critical
             : 2 * copies <= target ? ModelLossRisk.Endangered
@@ -176,7 +181,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         if (ModelArrival.IsArriving(model)) risk = ModelLossRisk.Arriving;
         // The worse levels already call for action, and say how few copies are left.
         else if (risk <= ModelLossRisk.Thin && isUnreachable) risk = ModelLossRisk.Unreachable;
-        else if (risk < ModelLossRisk.Critical && expected < needed) risk = ModelLossRisk.Critical;
+        else if (risk < ModelLossRisk.Unreachable && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {
             Whole = Math.Min(counted, CountWhole(nodes, counter)),
@@ -185,6 +190,11 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             Kept = kept,
             LacksPath = lacksPath,
             Unreachable = unreachable,
+            Conditions =
+            [
+                .. model.Holders.Select(holder => (holder.Node, Condition: nodes.Conditions.Get(holder)))
+                    .Where(holder => holder.Condition != HolderCondition.None),
+            ],
         };
     }
 

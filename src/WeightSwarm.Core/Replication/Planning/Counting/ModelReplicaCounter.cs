@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <summary>Whether a node's replica counts towards the target, and if not, why.</summary>
 internal enum ReplicaCountingDecision : byte
 {
-    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit, Standing, Unlocated,
+    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit, Standing, Unlocated, Unchecked,
 }
 
 /// <summary>Whether a fetch claim counts as a replica in progress, and if not, why.</summary>
@@ -45,6 +45,9 @@ internal readonly record struct SliceReplicaTally(
     /// <summary>Whether no copy is left to restore from, not even one that does not count.</summary>
     public bool IsLost { get; init; }
 
+    /// <summary>Whether the only copies are on other nodes that do not serve them, or have never proved them.</summary>
+    public bool IsWithheld { get; init; }
+
     /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Counts.Durable + Unlocated + Counts.Claims;
 
@@ -74,7 +77,7 @@ internal sealed class ModelReplicaCounter
     private Predicate<(FetchClaim Claim, int Node)>? _doesNotFit, _isOnProbation;
     // The state of the count that is in progress.
     private SliceMarks _marks;
-    private int _physical, _holders, _sources, _located, _unlocated, _justUnmounted;
+    private int _physical, _holders, _sources, _located, _unlocated, _justUnmounted, _withheld, _ordinary;
     private long _shortestAbsence;
 
     public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
@@ -126,8 +129,8 @@ internal sealed class ModelReplicaCounter
             Placed = claimed,
             JustUnmounted = _justUnmounted,
             Unlocated = withUnlocated.Durable - counted.Durable,
-            IsLost = counted.Durable == 0 && _sources == 0 && !_statuses.Contains(ReplicaCountingDecision.Standing)
-                && !_statuses.Contains(ReplicaCountingDecision.Probation),
+            IsLost = _sources + _ordinary + _withheld == 0,
+            IsWithheld = _sources + _ordinary == 0 && _withheld > 0,
         };
         _results.ReliesOnUnlocated = _located == 0 && _unlocated > 0;
         return new CountedSlice(_results, _marks, slice);
@@ -146,7 +149,10 @@ internal sealed class ModelReplicaCounter
     public FetchClaimStatus EvaluateClaim(SliceMarks marks, FetchClaim claim, int node, RepairUrgency urgency) =>
         node < 0 ? FetchClaimStatus.NoRecord
         : marks.IsHolding(node) ? FetchClaimStatus.Holds
-        : !_nodes.Nodes[node].IsCounted ? FetchClaimStatus.Standing
+        : EvaluateClaim(claim, node, urgency);
+
+    private FetchClaimStatus EvaluateClaim(FetchClaim claim, int node, RepairUrgency urgency) =>
+        !_nodes.Nodes[node].IsCounted ? FetchClaimStatus.Standing
         : _nodes.Presences[node] != NodeOnlineStatus.Present ? FetchClaimStatus.Absent
         : _nodes.Nodes[node].BreaksClaims ? FetchClaimStatus.Broken
         : claim.IsDisproved ? FetchClaimStatus.Disproved
@@ -168,7 +174,7 @@ internal sealed class ModelReplicaCounter
     private (ReplicaCounts Counted, ReplicaCounts WithUnlocated) CountHolders(int slice)
     {
         ReplicaCounts counted = new() { Target = _target }, withUnlocated = counted;
-        _physical = _holders = _sources = _located = _unlocated = _justUnmounted = 0;
+        _physical = _holders = _sources = _located = _unlocated = _justUnmounted = _withheld = _ordinary = 0;
         _shortestAbsence = long.MaxValue;
         // Among equally present replicas in one failure domain, prefer one that is staying and available.
         for (int start = 0, end; start < _order.Length; start = end)
@@ -227,7 +233,7 @@ internal sealed class ModelReplicaCounter
         _nodeIndexes[holder] < 0 ? NodeOnlineStatus.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
     /// <summary>
-    /// Returns a replica's online status, based on how long its node has been offline or its disk unavailable,
+    /// Returns a replica's online status, based on how long its node has been away or its disk unavailable,
     /// whichever is longer.
     /// </summary>
     public NodeOnlineStatus GetPresence(int holder, int slice)
@@ -268,15 +274,35 @@ internal sealed class ModelReplicaCounter
         }
         _holders++;
         if (node < 0)
-            return _statuses[holder] = _nodes.View.OverLimit.ContainsKey(holding.Node) && !IsAway(holder, slice)
-                ? ReplicaCountingDecision.Standing : ReplicaCountingDecision.NoRecord;
+        {
+            var isOverLimit = _nodes.View.OverLimit.ContainsKey(holding.Node) && !IsAway(holder, slice);
+            if (isOverLimit) _ordinary++;
+            return _statuses[holder] =
+                isOverLimit ? ReplicaCountingDecision.Standing : ReplicaCountingDecision.NoRecord;
+        }
         _marks.MarkHolding(node);
         // A replica that failed an audit is not a source either.
         if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = ReplicaCountingDecision.FailedAudit;
-        var absent = IsAway(holder, slice) ? Math.Max(GetAwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
+        var absent = IsAway(holder, slice) ? Math.Max(GetAwayMs(holder), _nodes.AwayMs[node]) : _nodes.AwayMs[node];
         _shortestAbsence = Math.Min(_shortestAbsence, absent);
         if (absent == 0 && node != _nodes.Self) _sources++;
-        return _statuses[holder] = ApplyCountingRules(node, GetPresence(holder, slice), IsLeaving(holder, slice));
+        CountExisting(holder, slice);
+        return _statuses[holder] = ApplyCountingRules(holder, GetPresence(holder, slice), IsLeaving(holder, slice));
+    }
+
+    /// <summary>
+    /// Counts a copy that may still exist, whether or not it counts towards the target. A pause or a silence never
+    /// makes a copy lost, however long it lasts. This node can read its own copy during a pause.
+    /// </summary>
+    private void CountExisting(int holder, int slice)
+    {
+        var node = _nodes.Nodes[_nodeIndexes[holder]];
+        var isSelf = _nodeIndexes[holder] == _nodes.Self;
+        var offlineMs = isSelf ? 0 : node.GetAbsentMs(_nodes.Now);
+        if (Math.Max(offlineMs, IsAway(holder, slice) ? GetAwayMs(holder) : 0) > _nodes.Timings.GraceMs) return;
+        var isWithheld = node.IsPaused || node.Silence is not null || Model.Holders[holder].IsUnchecked;
+        if (isWithheld && !isSelf) _withheld++;
+        else _ordinary++;
     }
 
     /// <summary>Returns when a replica failed this node's audit, in Unix milliseconds, or 0.</summary>
@@ -291,16 +317,18 @@ internal sealed class ModelReplicaCounter
     {
         if (node < 0) return;
         _holders++;
-        _shortestAbsence = Math.Min(_shortestAbsence, _nodes.AbsentMs[node]);
+        _shortestAbsence = Math.Min(_shortestAbsence, _nodes.AwayMs[node]);
         // This includes the local node, which can restore a slice from its own trash.
-        if (_nodes.AbsentMs[node] == 0) _sources++;
+        if (_nodes.AwayMs[node] == 0) _sources++;
     }
 
-    private ReplicaCountingDecision ApplyCountingRules(int node, NodeOnlineStatus presence, bool isLeaving)
+    private ReplicaCountingDecision ApplyCountingRules(int holder, NodeOnlineStatus presence, bool isLeaving)
     {
+        var node = _nodeIndexes[holder];
         if (presence == NodeOnlineStatus.Lost) return ReplicaCountingDecision.Lost;
         if (presence == NodeOnlineStatus.OverGrace) return ReplicaCountingDecision.OverGrace;
         if (!_nodes.Nodes[node].IsCounted) return ReplicaCountingDecision.Standing;
+        if (Model.Holders[holder].IsUnchecked) return ReplicaCountingDecision.Unchecked;
         if (_nodes.OnProbation[node] && _limit.Remaining <= 0) return ReplicaCountingDecision.Probation;
         if (!isLeaving) _physical++;
         if (_marks.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;
@@ -328,7 +356,8 @@ internal sealed class ModelReplicaCounter
     private void CountClaims(int slice, RepairUrgency urgency, bool withOwnClaim)
     {
         _valid.Clear();
-        if (Model.Claims.IsEmpty) return;
+        AddUncheckedCopies(slice, urgency);
+        if (Model.Claims.IsEmpty && _valid.Count == 0) return;
         foreach (var claim in GetClaims(slice))
         {
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
@@ -343,6 +372,24 @@ internal sealed class ModelReplicaCounter
         // Compute the limit before the claims of established nodes mark them as occupied.
         if (_valid.Exists(_isOnProbation ??= claim => _nodes.OnProbation[claim.Node])) _limit.GetMax();
         _valid.RemoveAll(_doesNotFit ??= DoesNotFit);
+    }
+
+    /// <summary>
+    /// Counts each copy that awaits its first audit as a fetch claim, so that nobody replaces it meanwhile. Its
+    /// lifetime starts once every node has had its turn to ask. It has the worst score, so that it cancels no running
+    /// fetch.
+    /// </summary>
+    private void AddUncheckedCopies(int slice, RepairUrgency urgency)
+    {
+        for (var holder = 0; holder < _statuses.Length; holder++)
+        {
+            if (_statuses[holder] != ReplicaCountingDecision.Unchecked) continue;
+            if (IsAway(holder, slice) || IsLeaving(holder, slice)) continue;
+            var (holding, node) = (Model.Holders[holder], _nodeIndexes[holder]);
+            var startMs = holding.UncheckedSinceMs!.Value + _nodes.View.AuditTurnsMs;
+            var claim = new FetchClaim(holding.Node, slice, Score: ulong.MaxValue, ProgressPercent: 100, startMs);
+            if (EvaluateClaim(claim, node, urgency) == FetchClaimStatus.Counted) _valid.Add((claim, node));
+        }
     }
 
     /// <summary>

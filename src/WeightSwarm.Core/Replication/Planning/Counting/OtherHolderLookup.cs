@@ -10,9 +10,9 @@ public enum ReplicaAvailability
 {
     /// <summary>The node does not have the slice, is offline, or cannot reach the disk that stores it.</summary>
     None,
-    /// <summary>The node offers the slice, but the replica may have failed this node's audit.</summary>
+    /// <summary>The node offers the slice, but may be paused or silent, or have failed this node's audit.</summary>
     Offered,
-    /// <summary>The slice can be downloaded from the node, perhaps only from its trash.</summary>
+    /// <summary>The slice can be downloaded from the node, but may be in its trash or unchecked.</summary>
     Fetchable,
     /// <summary>The slice is a replica, but it may not count, or its node may be handing it over.</summary>
     Readable,
@@ -21,7 +21,7 @@ public enum ReplicaAvailability
 }
 
 /// <summary>
-/// The only answer to "does another node have this slice now?". It ignores offline nodes and probation, which
+/// The only answer to "does another node have this slice now?". It ignores absent nodes and probation, which
 /// <see cref="ModelReplicaCounter"/> takes into account when it counts replicas towards the target.
 /// </summary>
 public static class OtherHolderLookup
@@ -34,8 +34,12 @@ public static class OtherHolderLookup
         if ((isReplica ? holder.Unavailable.Contains(slice) : !holder.Trash.Contains(slice))
             || view.Nodes.GetValueOrDefault(holder.Node) is not { AbsentSinceMs: null } node)
             return ReplicaAvailability.None;
-        return view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice)) ? ReplicaAvailability.Offered
-            : !isReplica ? ReplicaAvailability.Fetchable
+
+        // This node can read its own copy during a pause.
+        var isWithheld = node.IsAway && holder.Node != view.Self;
+        var hasFailed = view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice));
+        return isWithheld || hasFailed ? ReplicaAvailability.Offered
+            : !isReplica || holder.IsUnchecked ? ReplicaAvailability.Fetchable
             : node.Draining || !node.IsCounted || holder.Releasing.Contains(slice) ? ReplicaAvailability.Readable
             : ReplicaAvailability.Staying;
     }

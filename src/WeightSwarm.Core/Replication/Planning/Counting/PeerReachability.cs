@@ -17,6 +17,12 @@ public enum UnreachableReason
     CutOff,
     /// <summary>The node reports that the disk with its copy is unavailable.</summary>
     DiskMissing,
+
+    /// <summary>The other node is paused or at its monthly cap.</summary>
+    Paused,
+
+    /// <summary>The other node is online, but has stopped answering this node's audits.</summary>
+    Silent,
 }
 
 /// <summary>The unreachable nodes that store a model, and the number of slices that only they have.</summary>
@@ -69,23 +75,25 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         return new(view, forModel, now) { AwakeMs = AwakeMs, HaveOthersStopped = HaveOthersStopped };
     }
 
-    /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
+    /// <summary>Returns the snapshot as it would be if some of the nodes that are away were back.</summary>
     public PeerReachability WithReturned(Func<NodeView, bool> isBack)
     {
-        var back = Others.Where(node => node.AbsentSinceMs is not null && isBack(node))
-            .ToImmutableSortedDictionary(node => node.Id, node => node with { AbsentSinceMs = null });
+        var back = view.Nodes.Values.Where(node => node.IsAway && isBack(node))
+            .ToImmutableSortedDictionary(node => node.Id, node => node.AsReturned());
         if (back.IsEmpty) return this;
         var amended = view with { Nodes = view.Nodes.SetItems(back) };
-        return new PeerReachability(amended, connectivity.WithPeers(amended, back.Keys), now) { AwakeMs = AwakeMs };
+        var peers = back.Keys.Where(node => !IsOnline(node));
+        return new PeerReachability(amended, connectivity.WithPeers(amended, peers), now) { AwakeMs = AwakeMs };
     }
 
     /// <summary>Whether a node is this one, or a member that is not offline.</summary>
     public bool IsOnline(NodeId node) =>
         node == view.Self || view.Nodes.GetValueOrDefault(node) is { AbsentSinceMs: null };
 
-    /// <summary>Whether a holder is online and does not report the disk with a slice as unavailable.</summary>
-    public bool IsOnline(ModelSlicesOnNode holder, int slice) =>
-        IsOnline(holder.Node) && !holder.Unavailable.Contains(slice);
+    /// <summary>Whether a holder is not away, and does not report the disk with a slice as unavailable.</summary>
+    public bool Serves(ModelSlicesOnNode holder, int slice) =>
+        IsOnline(holder.Node) && view.Nodes.GetValueOrDefault(holder.Node) is not { IsAway: true }
+        && !holder.Unavailable.Contains(slice);
 
     /// <summary>Returns why this node cannot download from the given node; null if it can, and for itself.</summary>
     public UnreachableReason? Check(NodeId node)
@@ -93,6 +101,8 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         if (node == view.Self) return null;
         if (!connectivity.HasPeers) return UnreachableReason.CutOff;
         if (!IsOnline(node)) return UnreachableReason.Offline;
+        if (view.Nodes[node].IsPaused) return UnreachableReason.Paused;
+        if (view.Nodes[node].Silence is not null) return UnreachableReason.Silent;
         return connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
     }
 
@@ -114,9 +124,10 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
 
         bool HasReplica(int slice) => model.Holders.Any(holder => IsIntact(holder, slice));
 
-        bool HasSource(int slice) => reachable.Exists(holder => Serves(holder, slice) || holder.Trash.Contains(slice));
+        bool HasSource(int slice) => reachable.Exists(holder => Stores(holder, slice) || holder.Trash.Contains(slice));
 
-        bool Serves(ModelSlicesOnNode holder, int slice) => IsIntact(holder, slice) && IsOnline(holder, slice);
+        bool Stores(ModelSlicesOnNode holder, int slice) =>
+            IsIntact(holder, slice) && !holder.Unavailable.Contains(slice);
 
         bool IsIntact(ModelSlicesOnNode holder, int slice) => holder.Verified.Contains(slice)
             && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice));
@@ -147,8 +158,8 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
             if (counted.Statuses[at] != ReplicaCountingDecision.Counted || counter.IsAway(at, slice)) continue;
             var holder = counter.Model.Holders[at];
             var (node, isLeaving) = (holder.Node, counter.IsLeaving(at, slice));
-            var isAround = IsOnline(node) || view.Nodes[node].IsAwayAsUsual(now);
-            if (IsOnline(node)) online++;
+            var isAround = Serves(holder, slice) || view.Nodes[node].IsAwayAsUsual(now);
+            if (Serves(holder, slice)) online++;
             if (isAround && !(isLeaving && holder.MayHaveDeadline)) kept++;
             if (isLeaving) continue;
             if (isAround) expected++;

@@ -6,23 +6,23 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>How long a node has been unreachable, in ascending order.</summary>
+/// <summary>How long a node has been away (offline, paused or silent), in ascending order.</summary>
 internal enum NodeOnlineStatus : byte
 {
-    /// <summary>Currently reachable.</summary>
+    /// <summary>Currently serving.</summary>
     Present,
-    /// <summary>Unreachable, but for so short a time that the node still counts as online.</summary>
+    /// <summary>Away, but for so short a time that the node still counts as online.</summary>
     Online,
     /// <summary>
-    /// Offline, but seen recently or away as usual, so that the node's replicas still count when deciding how urgent a
+    /// Away, but only recently or as usual, so that the node's replicas still count when deciding how urgent a
     /// repair is.
     /// </summary>
     Recent,
-    /// <summary>Offline, but within the grace period during which the node's replicas still count.</summary>
+    /// <summary>Away, but within the grace period during which the node's replicas still count.</summary>
     Grace,
-    /// <summary>Offline for longer than the grace period, so the node's replicas no longer count.</summary>
+    /// <summary>Away for longer than the grace period, so the node's replicas no longer count.</summary>
     OverGrace,
-    /// <summary>Offline for so long that the node's replicas are considered lost.</summary>
+    /// <summary>Away for so long that the node's replicas are considered lost.</summary>
     Lost,
 }
 
@@ -32,8 +32,7 @@ internal enum NodeOnlineStatus : byte
 /// </summary>
 internal sealed class PlannerNodeTable
 {
-    // The first name is that of the domain that every replica occupies.
-    private readonly List<string> _domainNames = [FailureDomains.Unlocated];
+    private readonly List<string> _domainNames;
     private readonly SliceMarks.Storage _marks;
     private bool? _isNewcomer;
 
@@ -41,14 +40,12 @@ internal sealed class PlannerNodeTable
     {
         View = view;
         Now = now;
-        var count = view.Nodes.Count;
-        Ids = new NodeId[count];
-        Nodes = new NodeView[count];
-        AbsentMs = new long[count];
+        var numbered = NumberedNodes.FromView(view);
+        (Ids, Nodes, Domains, _domainNames) = (numbered.Ids, numbered.Nodes, numbered.Domains, numbered.DomainNames);
+        (Digests, Weights) = (numbered.Digests, numbered.Weights);
+        var count = Ids.Length;
+        AwayMs = new long[count];
         Presences = new NodeOnlineStatus[count];
-        Domains = new int[count][];
-        Digests = new ulong[count];
-        Weights = new ulong[count];
         FreeBytes = new long[count];
         Young = new bool[count];
         OnProbation = new bool[count];
@@ -69,16 +66,19 @@ internal sealed class PlannerNodeTable
     public int Self { get; }
     public NodeId[] Ids { get; }
     public NodeView[] Nodes { get; }
-    public long[] AbsentMs { get; }
+    /// <summary>For each node, how long it has been offline, paused or silent; 0 if it serves.</summary>
+    public long[] AwayMs { get; }
     public NodeOnlineStatus[] Presences { get; }
     /// <summary>The ids of each node's failure domains; empty if every node is its own failure domain.</summary>
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
     public ulong[] Weights { get; }
-    /// <summary>Each node's free bytes for new replicas; -1 if it is offline, draining or accepts none.</summary>
+    /// <summary>Each node's free bytes for new replicas; -1 if it is away, draining or accepts none.</summary>
     public long[] FreeBytes { get; }
 
     public DeclinedModelIndex Declines { get; }
+
+    public HolderConditions Conditions => field ??= new HolderConditions(View, Now);
 
     public SharedFileIndex SharedFiles => field ??= new SharedFileIndex(View);
 
@@ -130,26 +130,18 @@ internal sealed class PlannerNodeTable
 
     private void Fill(SwarmView view, Instant now)
     {
-        var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
         var discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
-        var at = 0;
-        foreach (var (id, node) in view.Nodes)
+        for (var at = 0; at < Count; at++)
         {
-            Ids[at] = id;
-            Nodes[at] = node;
-            AbsentMs[at] = id == view.Self ? 0 : node.GetAbsentMs(now);
-            Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
+            var (id, node) = (Ids[at], Nodes[at]);
+            AwayMs[at] = id == view.Self ? node.GetPausedMs(now) : node.GetAwayMs(now);
+            Presences[at] = GetPresence(AwayMs[at], view.Policy.Timings);
             if (Presences[at] == NodeOnlineStatus.Grace && node.IsAwayAsUsual(now))
                 Presences[at] = NodeOnlineStatus.Recent;
-            var domains = FailureDomains.FromNode(node, view.Policy).Remove(FailureDomains.Unlocated);
-            Domains[at] = [.. domains.Select(name => GetOrAddDomainNumber(name, numbers))];
-            Digests[at] = RendezvousHashing.ComputeNodeDigest(id);
-            Weights[at] = RendezvousHashing.GetWeight(node.FreeBytes);
-            var takes = AbsentMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;
+            var takes = AwayMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;
             FreeBytes[at] = takes ? node.FreeBytes : -1;
             Young[at] = node.IsOnProbation(now);
             OnProbation[at] = Young[at] || discredited.Contains(id);
-            at++;
         }
     }
 
@@ -159,7 +151,7 @@ internal sealed class PlannerNodeTable
         var present = 0;
         for (var node = 0; node < Count; node++)
             if (Presences[node] == NodeOnlineStatus.Present) present++;
-            else if (Presences[node] <= NodeOnlineStatus.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
+            else if (Presences[node] <= NodeOnlineStatus.Recent) recent.Add((Now.MonotonicMs - AwayMs[node], node));
         if (recent.Count < CorrelatedFailureDetector.MinNodes) return;
         recent.Sort();
         var correlated = new bool[recent.Count];
@@ -168,7 +160,7 @@ internal sealed class PlannerNodeTable
             InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == NodeOnlineStatus.Recent;
     }
 
-    /// <summary>Classifies a node by how long it has been unreachable; 0 ms means that it is reachable.</summary>
+    /// <summary>Classifies a node by how long it has been away; 0 ms means that it serves.</summary>
     public static NodeOnlineStatus GetPresence(long absentMs, TimingProfile timings) =>
         absentMs == 0 ? NodeOnlineStatus.Present
         : absentMs > timings.LostMs ? NodeOnlineStatus.Lost
@@ -176,12 +168,4 @@ internal sealed class PlannerNodeTable
         : absentMs <= timings.OnlineMs ? NodeOnlineStatus.Online
         : absentMs <= timings.RecentMs ? NodeOnlineStatus.Recent
         : NodeOnlineStatus.Grace;
-
-    private int GetOrAddDomainNumber(string name, SortedDictionary<string, int> numbers)
-    {
-        if (numbers.TryGetValue(name, out var number)) return number;
-        numbers.Add(name, number = _domainNames.Count);
-        _domainNames.Add(name);
-        return number;
-    }
 }

@@ -34,11 +34,14 @@ internal sealed class ReplicaCountExplainer(PlannerNodeTable nodes, CountedSlice
         return new ReplicaCountingExplanation(holder.Node, isCounted, online, status switch
         {
             ReplicaCountingDecision.Counted =>
-                "counted: " + DescribePresence(at, node, holder.Releasing.Contains(_slice)),
+                "counted: " + DescribePresence(at, node, holder.Releasing.Contains(_slice))
+                + (nodes.OnProbation[node] ? "; on probation" : ""),
+            ReplicaCountingDecision.Unchecked => "not counted: " + DescribeUnchecked(node),
             ReplicaCountingDecision.NoRecord => "not counted: the node has not been seen recently",
-            ReplicaCountingDecision.Lost =>
+            ReplicaCountingDecision.Lost when nodes.Nodes[node].AbsentSinceMs is not null || IsVolumeAwayLonger(at) =>
                 $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
-            ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, over the {Grace} limit",
+            ReplicaCountingDecision.OverGrace or ReplicaCountingDecision.Lost =>
+                $"not counted: {DescribeAbsence(at, node)}, over the {Grace} limit",
             ReplicaCountingDecision.Standing => "not counted: " + DescribeStanding(holder.Node),
             ReplicaCountingDecision.Unlocated => "not counted: " + DescribeUnlocated(node),
             ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
@@ -53,16 +56,28 @@ internal sealed class ReplicaCountExplainer(PlannerNodeTable nodes, CountedSlice
 
     private string LostAfter => DurationFormatter.FormatCompact(nodes.Timings.LostMs);
 
-    private string DescribeAbsence(int at, int node) =>
-        _counter.IsAway(at, _slice) && _counter.GetAwayMs(at) > nodes.AbsentMs[node]
-            ? $"volume unavailable for {DurationFormatter.FormatCompact(_counter.GetAwayMs(at))}"
-            : $"offline for {DescribeAbsence(node)}";
+    private bool IsVolumeAwayLonger(int at) =>
+        _counter.IsAway(at, _slice) && _counter.GetAwayMs(at) > nodes.AwayMs[_counter.NodeIndexes[at]];
 
-    private string DescribeAbsence(int node) => DurationFormatter.FormatCompact(nodes.AbsentMs[node]);
+    private string DescribeAbsence(int at, int node) => IsVolumeAwayLonger(at)
+        ? $"volume unavailable for {DurationFormatter.FormatCompact(_counter.GetAwayMs(at))}" : DescribeAbsence(node);
+
+    private string DescribeAbsence(int node)
+    {
+        var (member, duration) = (nodes.Nodes[node], DurationFormatter.FormatCompact(nodes.AwayMs[node]));
+        return member.IsPaused ? $"paused for {duration}"
+            : member.Silence is not null ? $"unchecked, because the node has answered no audit for {duration}"
+            : $"offline for {duration}";
+    }
+
+    private string DescribeUnchecked(int node) =>
+        nodes.Nodes[node].IsPaused ? $"{DescribeAbsence(node)}, and has not passed its first audit"
+        : nodes.Nodes[node].Silence is not null ? DescribeAbsence(node)
+        : "unchecked, until it passes its first audit" + (nodes.AwayMs[node] > 0 ? $"; {DescribeAbsence(node)}" : "");
 
     private string DescribePresence(int at, int node, bool releasing)
     {
-        var isHere = nodes.AbsentMs[node] == 0 && !_counter.IsAway(at, _slice);
+        var isHere = nodes.AwayMs[node] == 0 && !_counter.IsAway(at, _slice);
         var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
         return nodes.Nodes[node].Draining ? seen + "; the node is draining, so one more copy is needed"
             : releasing ? seen + "; the node's owner is reclaiming the space, so one more copy is needed"
@@ -112,7 +127,7 @@ internal sealed class ReplicaCountExplainer(PlannerNodeTable nodes, CountedSlice
         {
             FetchClaimStatus.NoRecord => "the node has not been seen recently",
             FetchClaimStatus.Standing => DescribeStanding(claim.Node),
-            FetchClaimStatus.Absent => $"offline for {DescribeAbsence(node)}",
+            FetchClaimStatus.Absent => DescribeAbsence(node),
             FetchClaimStatus.Stalled => $"{fetched}, {(claim.IsSuspect ? "no proven progress" : "no progress")} " +
                 $"for more than {DurationFormatter.FormatCompact(delays.ClaimTtlMs)}",
             FetchClaimStatus.Overdue =>

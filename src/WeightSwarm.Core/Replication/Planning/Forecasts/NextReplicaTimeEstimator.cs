@@ -83,7 +83,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
                 && now.MonotonicMs - claim.ProgressAtMs <= view.Policy.Timings.LastCopy.ClaimTtlMs)
             .Select(claim => claim.Node).Distinct().Select(id => view.Nodes.GetValueOrDefault(id))
             .OfType<NodeView>()
-            .Where(node => node is { AbsentSinceMs: null, Draining: false, AcceptsNothingNew: false })
+            .Where(node => node is { IsAway: false, Draining: false, AcceptsNothingNew: false })
             .Where(node => !node.BreaksClaims),
     ];
 
@@ -128,7 +128,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         var holders = model.Holders.Where(holder => !holder.Verified.IsEmpty).Select(holder => holder.Node)
             .ToImmutableSortedSet();
         var started = view.Nodes.Values
-            .Where(node => node is { AbsentSinceMs: null, DonatedBytes: > 0 } && !holders.Contains(node.Id))
+            .Where(node => node is { IsAway: false, DonatedBytes: > 0 } && !holders.Contains(node.Id))
             .Select(node => node.StartedMs).DefaultIfEmpty(0).Min();
         var quietUntil = started + timings.StartupQuietMs;
         var due = Math.Max(model.AddedMs + waits.ConfirmMs, quietUntil) + waits.StepMs + 2 * timings.PlanMs;

@@ -18,7 +18,7 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
     private readonly (NodeView Node, ImmutableArray<string> Domains)[] _keepers =
     [
         .. view.Nodes.Values
-            .Where(node => node.IsCounted && !node.Draining && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs)
+            .Where(node => node.IsCounted && !node.Draining && node.GetAwayMs(now) <= view.Policy.Timings.GraceMs)
             .OrderBy(node => node.CountsLast).Select(node => (node, FailureDomains.FromNode(node, view.Policy))),
     ];
 

@@ -61,7 +61,7 @@ public abstract record WhatIfScenario
     public static ImmutableArray<NodeId> DrawLostNodes(SwarmView view, int percent, ulong seed, int draw, Instant now)
     {
         var counted = view.Nodes.Values.Where(
-            n => n.Id == view.Self || n.GetAbsentMs(now) <= view.Policy.Timings.GraceMs).ToList();
+            n => n.Id == view.Self || n.GetAwayMs(now) <= view.Policy.Timings.GraceMs).ToList();
         Span<byte> name = stackalloc byte[12];
         System.Buffers.Binary.BinaryPrimitives.WriteUInt64BigEndian(name, seed);
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(name[8..], draw);

@@ -15,6 +15,12 @@ public enum ObstacleKind
     /// <summary>Its copy has failed an audit by this node.</summary>
     FailedAudit,
 
+    /// <summary>The member is paused or at its monthly cap.</summary>
+    Paused,
+
+    /// <summary>The member has stopped answering audits, or its copy has yet to pass its first.</summary>
+    Unchecked,
+
     /// <summary>The network requires an approval, and the member has none.</summary>
     Unapproved,
 
@@ -30,7 +36,7 @@ public enum ObstacleKind
     /// <summary>The member donates no space.</summary>
     NoDonation,
 
-    /// <summary>The member advertises too little free space; a paused one advertises none.</summary>
+    /// <summary>The member advertises too little free space.</summary>
     Full,
 
     /// <summary>The member says that it accepts nothing new.</summary>
@@ -86,12 +92,17 @@ public readonly record struct MemberObstacle(
             MemberStanding.Unapproved => ObstacleKind.Unapproved,
             MemberStanding.Unconfirmed => ObstacleKind.Unconfirmed,
             MemberStanding.OverLimit => ObstacleKind.OverLimit,
-            _ when absentMs > 0 => ObstacleKind.Offline,
+            _ when absentMs > 0 || node.IsPaused || node.Silence is not null => FromAbsence(node).Kind,
             _ when node.Draining => ObstacleKind.Draining,
             _ => null,
         };
         return kind is { } found ? new MemberObstacle(node, found) : null;
     }
+
+    /// <summary>Returns why a member is away. A pause or a silence outlasts a night, so it comes first.</summary>
+    public static MemberObstacle FromAbsence(NodeView node) => new(
+        node,
+        node.IsPaused ? ObstacleKind.Paused : node.Silence is null ? ObstacleKind.Offline : ObstacleKind.Unchecked);
 
     /// <summary>Returns why a member adds no location to those of other members; null if it adds one.</summary>
     public static MemberObstacle? FromLocation(SwarmView view, NodeView node, IReadOnlyList<NodeView> others)

@@ -56,7 +56,7 @@ internal sealed class ReplicaRetentionRanking
     public bool IsFragment(NodeId node) => _order.Contains(node) && !IsKeeper(node) && !_whole.Contains(node);
 
     /// <summary>
-    /// Returns a node's priority to keep the model; 0 is highest. Draining or long-offline nodes come last.
+    /// Returns a node's priority to keep the model; 0 is highest. Those whose copies do not count come last.
     /// </summary>
     public int GetRank(NodeId node) => _order.IndexOf(node) is >= 0 and var rank ? rank : _order.Count;
 
@@ -64,10 +64,10 @@ internal sealed class ReplicaRetentionRanking
     {
         var digest = PlacementOrder.ComputeDigest(view.EpochSalt, model.Entry);
         List<RankedNode> holders = [];
-        bool IsWithinGrace(NodeView one) => one.Id == view.Self || one.GetAbsentMs(now) <= view.Policy.Timings.GraceMs;
+        bool IsWithinGrace(NodeView one) => one.Id == view.Self || one.GetAwayMs(now) <= view.Policy.Timings.GraceMs;
         foreach (var holding in model.Holders)
             if (view.Nodes.TryGetValue(holding.Node, out var node) && !holding.Verified.IsEmpty && !node.Draining
-                && node.IsCounted && IsWithinGrace(node))
+                && node.IsCounted && !holding.IsUnchecked && IsWithinGrace(node))
                 holders.Add(new RankedNode(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));

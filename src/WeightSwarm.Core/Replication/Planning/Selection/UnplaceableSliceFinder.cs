@@ -98,6 +98,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             if (!isUncounted && !includesCounted && !holder.Unavailable.Contains(slice)) continue;
             var obstacle = MemberObstacle.FromMember(Nodes.View, node, Nodes.Now);
             if (!holder.Unavailable.IsEmpty) obstacle ??= new MemberObstacle(node, ObstacleKind.DiskMissing);
+            if (holder.IsUnchecked) obstacle ??= new MemberObstacle(node, ObstacleKind.Unchecked);
             if (isUncounted) obstacle ??= MemberObstacle.FromLocation(Nodes.View, node, counted);
             if (obstacle is not null) found.Add(obstacle.Value);
         }
@@ -142,7 +143,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             if (!holder.Verified.Contains(slice) && !holder.Trash.Contains(slice)) continue;
             var paths = _connectivity.GetPaths(holder.Node);
             all |= paths;
-            if (Nodes.Find(holder.Node) is >= 0 and var node && Nodes.AbsentMs[node] == 0) online |= paths;
+            if (Nodes.Find(holder.Node) is >= 0 and var node && Nodes.AwayMs[node] == 0) online |= paths;
         }
         return online == ConnectivityFlags.None ? all : online;
     }
@@ -197,6 +198,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             if (Count(ObstacleKind.Declines) > 0) parts.Add(DescribeDeclines());
             Add(parts, Count(ObstacleKind.Full), "is full", "are full");
             Add(parts, Count(ObstacleKind.DiskMissing), "has a missing disk", "have a missing disk");
+            Add(parts, Count(ObstacleKind.Paused), "is paused", "are paused");
+            Add(parts, Count(ObstacleKind.Unchecked), "answers no audits", "answer no audits");
             Add(parts, Count(ObstacleKind.NoDonation), "donates no space", "donate no space");
             Add(parts, Count(ObstacleKind.SharedLocation), "shares a location with an existing copy",
                 "share a location with an existing copy");

@@ -138,7 +138,7 @@ internal sealed class UncheckedSliceTracker(
     {
         // No node would copy a model that is not catalogued, so it comes last.
         var others = view?.Find(replica.Entry.ModelId)?.Holders.RemoveAll(holder => holder.Node == view.Self
-            || view.Nodes.GetValueOrDefault(holder.Node) is not { AbsentSinceMs: null, IsCounted: true });
+            || view.Nodes.GetValueOrDefault(holder.Node) is not { IsAway: false, IsCounted: true });
         foreach (var slice in slices.Slices)
             replica.Slices[slice].OtherCopies = others?.Count(
                 holder => holder.Verified.Contains(slice) && !holder.Unavailable.Contains(slice)) ?? int.MaxValue;

@@ -41,5 +41,5 @@ internal sealed class AnnouncedModelLister(SwarmHandle swarm, ReplicaTable table
 
     private static HashSet<NodeId> ListAnnouncers(SwarmSnapshot? snapshot) =>
         snapshot?.GetReachability(snapshot.Now) is not { } reach ? []
-        : [.. new OutsiderReach(reach).ListOpenNodes(snapshot.Nodes).Where(reach.IsOnline)];
+        : [.. new OutsiderReach(reach).ListOpenNodes(snapshot.Nodes).Where(node => !reach.View.Nodes[node].IsAway)];
 }

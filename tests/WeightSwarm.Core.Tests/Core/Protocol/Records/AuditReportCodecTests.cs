@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Protocol.Records;
@@ -63,7 +64,40 @@ public sealed class AuditReportCodecTests
     }
 
     [Fact]
-    public void Write_TooManyPasses_KeepsTheNewestAndFitsAnEnvelope()
+    public void Write_PassesOfLargeModels_FitAnEnvelope()
+    {
+        for (var holder = 0; holder < AuditReportCodec.MaxPasses; holder++) Pass(Copy(holder, 600), 0);
+        var report = CreateReport();
+        Assert.InRange(report.Bytes.Length, 15_000, RecordEnvelopeCodec.MaxBytes);
+        Assert.True(AuditReportCodec.IsAtLimit(report));
+    }
+
+    /// <summary>
+    /// Each of 200 nodes stores 4 TiB, in 128 models of 1 to 63 slices. One auditor's share is a 200th.
+    /// </summary>
+    [Fact]
+    public void Write_ShareOfALargeNetwork_HasEveryHoldingWhoseFirstSliceItAudited()
+    {
+        const ulong Seed = 1;
+        var random = new SplitMix64(Seed);
+        var models = Enumerable.Range(0, 128).Select(model => SwarmFixture.Model(model, 1 + model % 63)).ToList();
+        for (var holder = 0; holder < 200; holder++)
+            foreach (var model in models)
+                for (var slice = 0; slice < model.Slices; slice++)
+                    // A report covers a day and a half.
+                    if (random.NextBelow(400) < 3)
+                        Pass(new(SwarmFixture.Id(holder), model.ModelId, slice), random.NextBelow(_timings.AuditMs));
+
+        var report = CreateReport();
+
+        Assert.True(AuditReportCodec.IsAtLimit(report) && report.Bytes.Length <= RecordEnvelopeCodec.MaxBytes);
+        Assert.All(
+            _tracker.Copies.Keys.Where(copy => copy.Slice == 0),
+            copy => Assert.True(AuditReportCodec.GetPassedMs(report, copy, _timings) > 0, $"seed {Seed}"));
+    }
+
+    [Fact]
+    public void Write_TooManyPasses_KeepsTheLowestSlicesAndFitsAnEnvelope()
     {
         for (var holder = 0; holder < 2_000; holder++) Pass(Copy(holder, holder % 40), 7 * holder);
         var report = CreateReport();

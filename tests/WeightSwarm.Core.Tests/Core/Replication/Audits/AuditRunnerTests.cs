@@ -94,12 +94,11 @@ public sealed class AuditRunnerTests
         [.. outputs.OfType<CoreOutput.AuditChallengeRequest>()];
 
     [Fact]
-    public void FirstHolding_IsAuditedPromptlyWithManyLeaves_ThenOncePerPeriodWithOne()
+    public void FirstHolding_IsAuditedAtOnceAndWithManyLeaves_ThenOncePerPeriodWithOne()
     {
         PushHolding(0);
         var first = GetRequests(Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven));
-        Assert.Equal(
-            (Copy(0), ChallengeLeafSelector.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
+        Assert.Equal([(Copy(0), 1), (Copy(0), ChallengeLeafSelector.MaxLeaves)], first.Select(a => (a.Copy, a.Leaves)));
         var later = GetRequests(Advance(6 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven));
         Assert.All(later, a => Assert.Equal((Copy(0), 1), (a.Copy, a.Leaves)));
         Assert.InRange(later.Count, 5, 7);
@@ -110,9 +109,9 @@ public sealed class AuditRunnerTests
     public void ChallengeTimeout_GrowsWithItsSize()
     {
         PushHolding(0);
-        var request = GetRequests(Advance(2 * _timings.PlanMs))[0];
-        // Eight leaves of 17,200 bytes at 50 kB/s.
-        Assert.Equal(_timings.AuditTimeoutMs + 2_752, request.TimeoutMs);
+        var requests = GetRequests(Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven));
+        // One leaf of 17,200 bytes at 50 kB/s, and then eight.
+        Assert.Equal([344, 2_752], requests.Select(request => request.TimeoutMs - _timings.AuditTimeoutMs));
     }
 
     [Fact]
@@ -208,7 +207,7 @@ public sealed class AuditRunnerTests
 
         static List<WeightSwarm.Core.Protocol.Records.Record> Reports(IEnumerable<CoreOutput> outputs) =>
             [.. outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record).Where(
-                r => r.Kind == RecordKind.AuditReport && r.Author == TestRecords.Alice.Id)];
+                r => r.Kind == RecordKind.AuditReport && r.Subject.IsEmpty && r.Author == TestRecords.Alice.Id)];
     }
 
     [Fact]

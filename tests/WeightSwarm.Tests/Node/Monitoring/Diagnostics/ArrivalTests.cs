@@ -112,7 +112,7 @@ public sealed class ArrivalTests
     {
         var problem = Watch(Create().Nodes(1, 2, free: 0).Holds(1, 0), Hour)!;
 
-        Assert.Matches(@"because .* full or paused\. The network lacks 3\.\d+ GB of space$", problem.Text);
+        Assert.Matches(@"because .* full\. The network lacks 3\.\d+ GB of space$", problem.Text);
         Assert.Contains("donate more space", problem.Remedy, StringComparison.Ordinal);
     }
 

@@ -41,7 +41,7 @@ public sealed class ModelVerdictTests
         ["no donation"] = new(
             Held(), Last, $"{Ben} donates no space", "donate some",
             ben => ben with { DonatedBytes = 0, FreeBytes = 0 }),
-        ["full or paused"] = new(Held().Node(2, free: 0), Last, $"{Ben} is full or paused", "donate more"),
+        ["full"] = new(Held().Node(2, free: 0), Last, $"{Ben} is full", "donate more"),
         ["too little space"] = new(Held().Node(2, free: 1 << 20), Last, $"{Ben} has too little free", "donate more"),
         ["withdrawn models"] = new(
             Held().Node(2, free: 0), Last, $"withdrawn models use 9 GB on {Ben}", "unshare --withdrawn",

@@ -49,6 +49,31 @@ public sealed class AuditResultStoreTests : IDisposable
     }
 
     [Fact]
+    public void SaveHolder_AllFields_SurviveReopen()
+    {
+        var (copy, gone) = (CreateCopyKey(4), SwarmFixture.Id(5));
+        var history = new HolderAuditHistory
+        {
+            ProvedMs = 1,
+            HasAnswered = true,
+            Models = [copy.Model, SwarmFixture.Model(1, 1).ModelId],
+            Unanswered = new UnansweredAudit(copy, 2, IsConfirmed: true),
+        };
+        using (var store = Open())
+        {
+            store.Audits.Save([new CoreOutput.SaveHolderHistoryRequest(copy.Holder, history)]);
+            store.Audits.Save([new CoreOutput.SaveHolderHistoryRequest(gone, history with { Unanswered = null })]);
+            store.Audits.Save([new CoreOutput.SaveHolderHistoryRequest(gone, null)]);
+        }
+
+        using var reopened = Open();
+        var (holder, loaded) = Assert.Single(reopened.Audits.LoadHolders());
+        Assert.Equal(copy.Holder, holder);
+        Assert.Equal(history.Models, loaded.Models);
+        Assert.Equal(history, loaded with { Models = history.Models });
+    }
+
+    [Fact]
     public void SaveEvidence_OverLimit_KeepsNewest_AndOnePerCopy()
     {
         using var store = Open();

@@ -20,7 +20,7 @@ public sealed class AuditMessageExchangeTests
         var sent = exchange.SendAsync(default, nonce, new V1.Challenge(), timeout, CancellationToken.None);
 
         time.Advance(timeout);
-        Assert.Null(await sent);
+        Assert.Equal((null, true), await sent);
 
         var answer = new V1.Answer { Nonce = ByteString.CopyFrom(nonce.ToArray()) };
         Assert.True(exchange.TryDeliver(answer));
