@@ -141,6 +141,7 @@ public sealed class SimulatorTests
     [InlineData("consolidate", 8)]
     [InlineData("sybil-16", 8)]
     [InlineData("eclipse", 10)]
+    [InlineData("launch", 201)]
     [Trait("takes", "medium")]
     public void MultiDayFaultScenario_Passes(string name, int nodes)
     {
@@ -153,6 +154,7 @@ public sealed class SimulatorTests
     [InlineData("squatters-lie", 8)]
     [InlineData("sybil-2k", 8)]
     [InlineData("one-way", 16)]
+    [InlineData("launch-small", 25)]
     [InlineData("outsource", 14)]
     [InlineData("one-as", 20)]
     [Trait("takes", "long")]

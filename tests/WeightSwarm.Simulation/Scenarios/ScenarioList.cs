@@ -1,4 +1,5 @@
 using WeightSwarm.Simulation.Scenarios.Friends;
+using WeightSwarm.Simulation.Scenarios.Launch;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
@@ -27,6 +28,7 @@ internal static class ScenarioList
         new Liars("liars", 30), new Liars("liars-3", 3), new Outsourcing(), new MixedSources(),
         new FewFriends("friends-2", 2, 90), new FewFriends("friends-3", 3, 90), new FewFriends("friends-5", 5, 90),
         new FewFriends("friends-10", 10, 90), new FewFriends("friends-short", 5, 16),
+        new ArchiveLaunch("launch", 200, 60, gossips: false), new ArchiveLaunch("launch-small", 24, 6, gossips: true),
         new FriendsLeaving("leave", [100, 50, 0], 2), new FriendsLeaving("leave-halves", [50, 50], 2),
         new FriendsLeaving("leave-all", [0, 0, 0], 2) { IsBlocked = true },
         new FriendsLeaving("leave-asleep", [100, 0], 3) { HasSleeper = true },
