@@ -36,6 +36,18 @@ public sealed class SiteListingTests
     }
 
     [Fact]
+    public void PausedHolders_AreNamed_AndDoNotPreserveTheModel()
+    {
+        var view = Create(copies: 2).Nodes(1, 3).Holds(2, 0, 1).Holds(3, 0, 1).SeenBy(1);
+        foreach (var id in new[] { Id(2), Id(3) })
+            view = view with { Nodes = view.Nodes.SetItem(id, view.Nodes[id] with { PausedSinceMs = Now.UnixMs }) };
+
+        var model = Assert.Single(SiteListing.Create(PeerReachability.FromView(view, Now), _redactor, true));
+
+        Assert.Equal("copies unreachable (2 paused)", SitePages.FormatHealth(model));
+    }
+
+    [Fact]
     public void ModelThatIsBeingChecked_IsNotPublishedAsLost()
     {
         var view = Create(copies: 2).Nodes(1, 2).SeenBy(1);

@@ -8,6 +8,22 @@ namespace WeightSwarm.Tests.Web.Dashboard.Members;
 public class MembersPageTests
 {
     [Theory]
+    [InlineData("paused", "Paused: ")]
+    [InlineData("unchecked", "Unchecked: ")]
+    [InlineData("probation", "On probation: ")]
+    public void MemberWhoseCopiesMayCount_ShowsItsCondition(string standing, string note)
+    {
+        var member = new MemberInfo { NodeId = Samples.NodeA, Standing = standing };
+        var transfers = Array.Empty<MemberTransfer>().ToLookup(_ => member.NodeId);
+
+        var page = MembersPage.Render(
+            new() { Members = { member } }, new(), new(), new(), transfers, new(true), FormValues.None).Main.ToString();
+
+        Assert.Contains(note, page, StringComparison.Ordinal);
+        Assert.DoesNotContain("Its copies do not count", page, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("blocked-here", "it is blocked by this node", true)]
     [InlineData("unapproved", "it is not approved", false)]
     [InlineData("over-limit", "it is over the limit of nodes", false)]
