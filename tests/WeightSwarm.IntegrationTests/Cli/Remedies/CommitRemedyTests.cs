@@ -9,14 +9,19 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 public sealed class CommitRemedyTests
 {
     [RemedyTheory("commit-at-risk"), EachSurface]
-    public async Task CommitThatAPausedHolderLacks_IsNotSafe_AndHoldsUpADrain_UntilResume(Surface surface)
+    public async Task CommitThatOnlyAPausedHolderHas_IsNotSafe_AndHoldsUpADrain_UntilResume(Surface surface)
     {
         await using var rig = await RemedyRig.StartWithDiskAsync();
         await using var hub = await HubUnderTest.StartAsync();
-        var (founder, commit) = (rig.Swarm[0], await EditWhilePausedAsync(rig, hub));
-        var problem = await rig.WaitForAsync("commit-at-risk");
-        await WaitForRiskAsync(rig, founder, "critical");
+        // A paused node would still send a small file.
+        var commit = await EditWhilePausedAsync(rig, hub, ("tokenizer.json", 3_000_000));
+        var founder = rig.Swarm[0];
+        await founder.AskAsync("pause");
+        await rig.Node.AskAsync("resume");
         await founder.AskAsync("network", "set", "--copies", "1");
+        rig.State = founder.State;
+        var problem = await rig.WaitForAsync("commit-at-risk");
+        await WaitForRiskAsync(rig, rig.Node, "unreachable");
         await founder.AskAsync("drain", "--yes");
         await rig.Swarm.UntilAsync(
             async () => (await founder.AskAsync("drain", "show")).GetRawText()
@@ -41,7 +46,7 @@ public sealed class CommitRemedyTests
     {
         await using var hub = await HubUnderTest.StartAsync();
         await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
-        var commit = await EditWhilePausedAsync(rig, hub);
+        var commit = await EditWhilePausedAsync(rig, hub, (LabUnderTest.Template, 100));
         await rig.Swarm[0].AskAsync("network", "leave", "--yes");
         await rig.Node.AskAsync("resume");
         var problem = await rig.WaitForAsync("commit-lost");
@@ -54,14 +59,15 @@ public sealed class CommitRemedyTests
         await rig.Node.AssertRestoresAsync(LabUnderTest.Model, commit.Folder);
     }
 
-    private static async Task<HubRepository> EditWhilePausedAsync(RemedyRig rig, HubUnderTest hub)
+    private static async Task<HubRepository> EditWhilePausedAsync(
+        RemedyRig rig, HubUnderTest hub, (string Path, int Bytes) file)
     {
         await rig.Swarm.DonateAsync(0, "50MB");
         var lab = new LabUnderTest(rig.Swarm, hub);
         await lab.ReleaseAsync((LabUnderTest.Weights, 50_000));
         await WaitForRiskAsync(rig, rig.Swarm[0], "safe");
         await rig.Node.AskAsync("pause");
-        var commit = await lab.ReleaseAsync((LabUnderTest.Template, 100));
+        var commit = await lab.ReleaseAsync(file);
         await WaitForRiskAsync(rig, rig.Node, "critical");
         return commit;
     }

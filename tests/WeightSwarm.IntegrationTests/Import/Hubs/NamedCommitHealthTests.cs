@@ -10,15 +10,15 @@ public sealed class NamedCommitHealthTests
     private const string Model = LabUnderTest.Model;
 
     [Fact]
-    public async Task CommitThatAPausedHolderLacks_IsNotSafe_AlthoughMainIs()
+    public async Task CommitThatAHolderLacks_IsNotSafe_AlthoughMainIs()
     {
         await using var lab = await LabUnderTest.StartAsync(nodes: 2);
         var (swarm, node) = (lab.Swarm, lab.Swarm[0]);
         var first = await lab.ReleaseAsync((LabUnderTest.Weights, 50_000));
         await lab.ReleaseAsync((LabUnderTest.Template, 200));
         await WaitForRiskAsync(Model, "safe");
-        await swarm[1].AskAsync("pause");
-        var pinned = lab.Push((LabUnderTest.Template, 100)) with { Tags = ["v1"] };
+        await node.AskAsync("limits", "set", "--up", "20kB");
+        var pinned = lab.Push((LabUnderTest.Template, 5_000_000)) with { Tags = ["v1"] };
         lab.Hub.Add(new HubRepository(Model, lab.Push((LabUnderTest.Template, 300)).Folder, pinned) { Id = pinned.Id });
         (await lab.AddAsync($"{Model}@v1")).Succeeded();
         await swarm.SettleAsync();
@@ -46,7 +46,7 @@ public sealed class NamedCommitHealthTests
         foreach (var other in new[] { Model, $"{Model}@main", $"{Model}@{first.Commit}" })
             (await node.RunAsync("health", other)).Succeeded();
 
-        await swarm[1].AskAsync("resume");
+        await node.AskAsync("limits", "set", "--up", "unlimited");
         await WaitForRiskAsync(name, "safe");
 
         Task WaitForRiskAsync(string text, string risk) => swarm.UntilAsync(
