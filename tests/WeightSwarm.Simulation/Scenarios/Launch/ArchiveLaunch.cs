@@ -9,8 +9,8 @@ namespace WeightSwarm.Simulation.Scenarios.Launch;
 
 /// <summary>
 /// A new founder opens an archive to strangers, with the default rules and timers. They join within 48 hours, most
-/// behind NAT and each in a subnet of its own. In the days after that, a fifth of them pause for good, reach a monthly
-/// cap or vanish. One in twenty advertises every model and never answers. <see cref="SafetyOracle"/> watches
+/// behind NAT and each in a subnet of its own. In the days after that, a fifth of them pause permanently, reach a
+/// monthly cap or vanish. One in twenty advertises every model and never answers. <see cref="SafetyOracle"/> watches
 /// throughout.
 /// </summary>
 internal sealed class ArchiveLaunch(string name, int joiners, int days, bool gossips) : Scenario
