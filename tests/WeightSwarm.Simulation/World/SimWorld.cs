@@ -68,7 +68,7 @@ internal sealed class SimWorld : IDisposable
     public bool AlwaysTick { get; set; }
     /// <summary>Whether frames are serialised and parsed, as on a real network, instead of passed as objects.</summary>
     public bool SerialiseFrames { get; set; }
-    /// <summary>What stands in for gossip; null if the nodes really gossip. Set it before any node starts.</summary>
+    /// <summary>The substitute for gossip; null if the nodes really gossip. Set it before any node starts.</summary>
     public IdealGossip? IdealGossip { get; set; }
 
     /// <summary>Called whenever a core starts a fetch.</summary>

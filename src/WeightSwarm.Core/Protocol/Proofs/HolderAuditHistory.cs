@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>What this node knows of another node's audits, from its own challenges and from reports.</summary>
+/// <summary>The results of another node's audits, from this node's challenges and from reports.</summary>
 public sealed record HolderAuditHistory
 {
     /// <summary>
